@@ -1,7 +1,7 @@
 """Syntax digests, which tie a stored result to the code that produced it.
 
 A digest covers the abstract syntax tree of a module without its docstrings, so it ignores comments, docstrings and
-formatting. It is the same on Python 3.11 to 3.15.
+formatting.
 
 Cost: each file is digested once per process, and again after it changes.
 """

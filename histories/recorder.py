@@ -22,12 +22,12 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from time import monotonic_ns
 from types import TracebackType
 from typing import Any, Final, Literal, Self, TypeAlias
 
 import msgspec
 
-from ..platforms.clock import monotonic_ns
 from ..platforms.files import open_for_appending
 from .errors import MalformedHistory, UsageError
 from .event import MISSING, NOTHING, Event, Kind, Missing, Process

@@ -53,7 +53,9 @@ def _describe_untried(groups: Sequence[GroupResult]) -> str:
 
 def _unexecuted_lines(code: CodeCoverage) -> list[str]:
     if not code.runs:
-        return ["executed code was not measured, because every run was read from the results file"]
+        return [
+            "executed code was not measured: every run was read from the results file, or sys.monitoring was in use"
+        ]
     names = code.functions
     if not (missed := sum(len(file.lines) for file in code.unexecuted)):
         return []

@@ -85,7 +85,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.stash[STDERR] = os.dup(2)  # while nothing is captured
     if sys.platform != "linux":
         skip_refused_features()
-    gc.set_threshold(20_000)  # at the default of Python 3.11 the collector takes a tenth of the time
+    gc.set_threshold(20_000)  # at the default, the collector runs ten times as often
 
 
 def skip_refused_features() -> None:

@@ -8,7 +8,7 @@ from functools import partial
 import pytest
 
 from upheld.usercode.functions import functions_by_file
-from upheld.usercode.line_recording import LineRecorder
+from upheld.usercode.line_recording import TOOL, LineRecorder
 
 SOURCE = '''
 """A module."""
@@ -120,21 +120,23 @@ def test_an_unused_copy_of_a_file_hides_no_lines(file):
 
 
 @pytest.mark.slow
-def test_an_exception_keeps_its_line_and_the_code_is_restored(file):
+def test_an_exception_keeps_its_line_and_the_tool_id_is_freed(file):
     machine = runpy.run_path(file)["Machine"]()
-    code = machine.step.__code__
     with pytest.raises(KeyError) as raised:
         LineRecorder({file: SOURCE.encode()}).record(partial(machine.step, 0))
-    assert traceback.extract_tb(raised.tb)[-1].line == "raise KeyError(number)"
-    assert machine.step.__code__ is code
+    *_, (_, line) = traceback.walk_tb(raised.tb)
+    assert SOURCE.splitlines()[line - 1].strip() == "raise KeyError(number)"
+    assert sys.monitoring.get_tool(TOOL) is None
 
 
-@pytest.mark.slow
-def test_a_function_that_was_compiled_from_other_source_is_unchanged_and_not_reported(file):
-    machine = runpy.run_path(file)["Machine"]()
-    recorder = LineRecorder({file: SOURCE.replace("return COUNTER()", "return 0").encode()})
-    result, by_file = recorder.record(partial(machine.step, 3))
-    assert (result, SOURCE.split("\n").index("            return COUNTER()") + 1 in by_file.popitem()[1]) == (1, True)
+def test_a_call_is_made_but_not_measured_if_another_tool_has_the_id(file):
+    call = partial(runpy.run_path(file)["Machine"]().step, 3)
+    sys.monitoring.use_tool_id(TOOL, "another tool")
+    try:
+        assert LineRecorder({file: SOURCE.encode()}).record(call) == (1, None)
+        assert sys.monitoring.get_tool(TOOL) == "another tool"
+    finally:
+        sys.monitoring.free_tool_id(TOOL)
 
 
 @pytest.mark.parametrize(

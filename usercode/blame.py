@@ -21,7 +21,7 @@ from .time_limits import Stop
 
 OWN_PACKAGES: Final = frozenset(
     {PACKAGE, "click", "dask", "distributed", "jinja2", "msgspec", "networkx", "numpy", "pandas"}
-    | {"backports", "hypothesis", "psutil", "pyarrow", "rich", "tornado"}
+    | {"hypothesis", "psutil", "pyarrow", "rich", "tornado"}
 )
 """upheld and the packages that it calls."""
 

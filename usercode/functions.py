@@ -25,8 +25,6 @@ class Function(NamedTuple):
 
     name: str
     statements: list[range]
-    calls: set[str]
-    """The unqualified names that it calls."""
 
     def unexecuted(self, executed: set[int]) -> list[int]:
         """Return the first line of each statement that has none of the `executed` lines."""
@@ -53,7 +51,7 @@ def functions_by_file(sources: Mapping[str, bytes], skipped_classes: Collection[
     at_import, skipped = _called_at_import(trees.values()), {*skipped_classes, *_named_in_claims(trees.values())}
     return {
         file: [
-            Function(".".join(path), statements, _called_by(definition))
+            Function(".".join(path), statements)
             for path, definition in _definitions(tree, ())
             if path[0] not in skipped and not _is_skipped(path, definition, at_import)
             if (statements := list(_statements(definition)))
@@ -97,10 +95,6 @@ def _statements(definition: Definition) -> Iterator[range]:
                 inner = (each.lineno for each in ast.walk(node) if isinstance(each, ast.stmt) and each is not node)
                 end = min(inner, default=(node.end_lineno or node.lineno) + 1)
                 yield range(node.lineno, max(end, node.lineno + 1))
-
-
-def _called_by(definition: Definition) -> set[str]:
-    return {_name_of(node) for node in _own_nodes(definition) if isinstance(node, ast.Call)}
 
 
 def _called_at_import(trees: Iterable[ast.Module]) -> set[str]:

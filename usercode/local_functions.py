@@ -10,7 +10,7 @@ from typing import Any, Final
 LOCALS: Final = ".<locals>."
 
 CONSTANT_LOADS: Final = frozenset({"LOAD_CONST", "LOAD_SMALL_INT", "LOAD_COMMON_CONSTANT"})
-"""The instructions that push a constant. Python 3.14 added the last two."""
+"""The instructions that push a constant."""
 
 
 def codes(values: Iterable[object]) -> Iterator[CodeType]:

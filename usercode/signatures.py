@@ -3,18 +3,14 @@
 from __future__ import annotations
 
 import inspect
-import sys
+from annotationlib import Format
 from collections.abc import Callable
 from typing import Any
 
 
 def signature_of(function: Callable[..., Any], *, follow_wrapped: bool = True) -> inspect.Signature:
-    """Return `inspect.signature(function)`. Since Python 3.14 that evaluates the annotations, which can raise `NameError`."""
-    if sys.version_info >= (3, 14):
-        from annotationlib import Format  # noqa: PLC0415  # older versions lack it
-
-        return inspect.signature(function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF)
-    return inspect.signature(function, follow_wrapped=follow_wrapped)
+    """Return `inspect.signature(function)`, without its `NameError` for an undefined name in an annotation."""
+    return inspect.signature(function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF)
 
 
 def accepts_arguments(function: Callable[..., Any], count: int) -> bool:

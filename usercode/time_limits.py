@@ -24,8 +24,6 @@ from traceback import walk_stack
 from types import FrameType, TracebackType
 from typing import Any, Final, Literal, TypeAlias
 
-from .stacks import current_frames
-
 Clock: TypeAlias = Literal["wall", "cpu"]
 
 RETRY_S: Final = 0.001
@@ -276,7 +274,7 @@ class _Watchdog:
         while not self._is_removed.wait(timer.delay_s(self._now())):
             if self._now() < timer.due or timer.postpone_if_early(self._now):
                 continue
-            frame = current_frames().get(self._target)
+            frame = sys._current_frames().get(self._target)  # noqa: SLF001  # documented
             if _is_changing_limits(frame):
                 continue
             timer.fire(self._now())

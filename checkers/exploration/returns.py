@@ -152,9 +152,7 @@ def _returned_constants(code: CodeType | None) -> frozenset[str]:
     """Return the `repr` of each constant that the function returns, and `_COMPUTED` if it returns anything else."""
     results = set()
     for before, instruction in pairwise(dis.get_instructions(code) if code else ()):
-        if instruction.opname == "RETURN_CONST":
-            results.add(repr(instruction.argval))
-        elif instruction.opname == "RETURN_VALUE":
+        if instruction.opname == "RETURN_VALUE":
             results.add(repr(before.argval) if before.opname in CONSTANT_LOADS else _COMPUTED)
     return frozenset(results)
 

@@ -1,14 +1,14 @@
 """Reads how far the loops of a suspended coroutine or generator have come.
 
-Since Python 3.15, a loop over a list, tuple or string has no iterator object. The frame's stack holds the sequence and
+A loop over a list, tuple or string has no iterator object. The frame's stack holds the sequence and
 then its index, as a tagged machine word that neither the frame object nor the garbage collector exposes. The stack is
 part of the coroutine's memory, so the words are read from there.
 """
 
 from __future__ import annotations
 
+import ctypes
 import gc
-import sys
 from functools import cache
 from itertools import pairwise
 from typing import Any, Final
@@ -23,11 +23,9 @@ def loop_indexes(task: Any) -> tuple[int, ...]:
     Raises:
         TypeError: This version of Python keeps them in an unknown way.
     """
-    if sys.version_info >= (3, 15):
-        if not _is_layout_known():
-            raise TypeError("the position of a loop cannot be read")
-        return _read_indexes(task)
-    return ()
+    if not _is_layout_known():
+        raise TypeError("the position of a loop cannot be read")
+    return _read_indexes(task)
 
 
 @cache
@@ -40,8 +38,6 @@ def _is_layout_known() -> bool:
 
 
 def _read_indexes(task: Any) -> tuple[int, ...]:
-    import ctypes  # noqa: PLC0415  # older versions do not need it
-
     start, size = id(task), task.__sizeof__()
     memory = memoryview(ctypes.string_at(start, size)).cast("P")
     # The only pointer into the object itself marks the top of the stack. The words above it are stale.

@@ -77,8 +77,8 @@ class Machine:
     - Nagle's algorithm, congestion control, TIME_WAIT and a positive linger time.
     - Clocks, sleeps, random numbers and file access in C extensions, and the figures of `psutil` and `statvfs`.
       libpq, psycopg and psycopg2 do get the virtual clocks.
-    - `id()`, the path of `folder`, and the order of sets of classes or of bare `object()` instances. On Python 3.11, the
-      hash of `None` varies too. A run that depends on these is reported as not deterministic.
+    - `id()`, the path of `folder`, and the order of sets of classes or of bare `object()` instances. A run that
+      depends on these is reported as not deterministic.
 
     Raw sockets, out-of-band and ancillary data, CPU timers, stop signals, `os.timerfd_create`, `os.statx` and
     `_thread.start_joinable_thread` are refused. Creating a TLS context works, and so does `https://` to a stand-in.

@@ -81,9 +81,9 @@ def _analyze(code: CodeType) -> Bytecode:
         if each.positions is None or each.positions.lineno is None:
             continue
         line, last_line = each.positions.lineno, max(last_line, each.positions.end_lineno or 0)
-        if each.opname in {"LOAD_ATTR", "LOAD_METHOD"}:
+        if each.opname == "LOAD_ATTR":
             reads[line].add(f".{each.argval}")
-        if each.opname in {"LOAD_ATTR", "LOAD_METHOD", "STORE_ATTR", "DELETE_ATTR"}:
+        if each.opname in {"LOAD_ATTR", "STORE_ATTR", "DELETE_ATTR"}:
             names[line].add(f".{each.argval}")
         is_mutator = each.opcode in dis.hasname and each.argval in MUTATORS
         if each.opname in WRITES or is_mutator or (each.opname == "BINARY_OP" and each.argrepr.endswith("=")):

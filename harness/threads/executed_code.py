@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from ...histories.coverage import CoverageEntry
-from ...usercode.functions import CONSTRUCTORS, FUNCTIONS_MAX, Function, format_ranges, functions_by_file
+from ...usercode.functions import CONSTRUCTORS, FUNCTIONS_MAX, format_ranges, functions_by_file
 from ...usercode.loading import file_of
 from ...usercode.ownership import display_path
 from ...usercode.sources import has_changed, read_source
@@ -37,7 +37,6 @@ def describe_unexecuted(testbed: Testbed) -> Iterator[CoverageEntry]:
     sources = {file: read_source(file) for file in sorted(executed) if Path(file).is_file()}
     invariant = getattr(testbed.runner.invariant, "__name__", "")
     by_file = functions_by_file(sources, [invariant])
-    creating = _find_creating([each for functions in by_file.values() for each in functions])
     for file, functions in by_file.items():
         used = {each.name.partition(".")[0] for each in functions if each.is_entered(executed[file])}
         missed = []
@@ -45,8 +44,6 @@ def describe_unexecuted(testbed: Testbed) -> Iterator[CoverageEntry]:
             path = function.name.split(".")
             if path[0] not in used or path[-1] in CONSTRUCTORS:
                 continue
-            if path[-1] in creating and not function.is_entered(executed[file]):
-                continue  # Python 3.11 does not trace the creation of an object
             if lines := function.unexecuted(executed[file]):
                 missed.append((function.name, lines))
         if missed:
@@ -67,14 +64,3 @@ def _format_functions(missed: Sequence[tuple[str, Sequence[int]]]) -> str:
 
 def _format_lines(lines: Sequence[int]) -> str:
     return f"line{'s' * (len(lines) > 1)} {format_ranges(lines)}"
-
-
-def _find_creating(functions: list[Function]) -> set[str]:
-    """Return the unqualified names of the constructors, and of what they call directly or indirectly."""
-    names: set[str] = set()
-    new = set(CONSTRUCTORS)
-    while new:
-        names |= new
-        callers = [each for each in functions if each.name.rpartition(".")[2] in new]
-        new = {name for each in callers for name in each.calls} - names
-    return names

@@ -11,8 +11,7 @@ import io
 import zlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from importlib import import_module
-from typing import IO, Any, BinaryIO, Final, TypeAlias
+from typing import IO, BinaryIO, Final, TypeAlias
 
 from ..errors import input_error
 from .chunks import PIECE_BYTES, stream_of
@@ -26,8 +25,6 @@ IsWanted: TypeAlias = Callable[[io.BufferedReader, str], bool]
 """A predicate that selects the file to read from an archive, given its stream and name."""
 
 _MAGIC_BYTES: Final = 16
-_ZSTD_LIBRARIES: Final = ("compression.zstd", "backports.zstd")
-"""The standard library's module and its backport. Other libraries do not report truncated files."""
 _PIPED_FLOORS_MAX: Final = 2
 """The maximum size of a zip file from a pipe, which is buffered in memory, as a multiple of the expansion floor."""
 _SPREADSHEET_MEMBERS: Final = ("xl/workbook.xml", "content.xml")
@@ -40,7 +37,7 @@ def decompress(
     """Return the decompressed stream, detected by its magic bytes, and the exceptions that reading it may raise.
 
     Raises:
-        UsageError: The required library is missing, or a zip file does not contain exactly one wanted file.
+        UsageError: A zip file does not contain exactly one wanted file.
         LimitExceeded: The data expands beyond `limits`. Reading the stream may raise this, too.
     """
     magic, errors = stream.peek(_MAGIC_BYTES), UNREADABLE
@@ -50,8 +47,9 @@ def decompress(
 
         open_ = gzip.open
     elif magic.startswith(b"\x28\xb5\x2f\xfd"):
-        library = zstd_library(path)
-        open_, errors = library.ZstdFile, (*UNREADABLE, library.ZstdError)
+        from compression import zstd
+
+        open_, errors = zstd.ZstdFile, (*UNREADABLE, zstd.ZstdError)
     elif magic.startswith(b"\xfd7zXZ\0"):
         import lzma
 
@@ -127,21 +125,3 @@ def _copy(stream: BinaryIO, path: str, limits: Limits) -> BinaryIO:
                 "limit with --limit expansion-floor=N",
             )
     return copy
-
-
-def zstd_library(path: str) -> Any:
-    """Import and return a Zstandard library.
-
-    Raises:
-        UsageError: None is installed. The message says what to install to read `path`.
-    """
-    for module in _ZSTD_LIBRARIES:
-        try:
-            return import_module(module)
-        except ImportError:
-            continue
-    raise input_error(
-        path,
-        "no Zstandard library is installed. "
-        "Run `pip install backports.zstd`, or compress and decompress with `zstd` yourself",
-    )

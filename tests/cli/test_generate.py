@@ -6,8 +6,6 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 
 def test_what_was_planted_is_refuted_and_nothing_else(upheld: Callable[..., Any]) -> None:
     for options, status in (([], 0), (["--anomaly", "stale-read"], 1)):
@@ -39,7 +37,6 @@ def test_an_anomaly_that_does_not_fit_is_misuse_and_leaves_no_file(upheld: Calla
 
 
 def test_zstandard_is_written_and_read(upheld: Callable[..., Any]) -> None:
-    pytest.importorskip("backports.zstd")
     assert upheld("generate", "made.jsonl.zst", "--operations", "9").status == 0
     assert Path("made.jsonl.zst").read_bytes().startswith(b"\x28\xb5\x2f\xfd")
     assert upheld("check", "made.jsonl.zst").status == 0

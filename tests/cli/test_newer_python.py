@@ -1,6 +1,5 @@
-"""The user's code may use the lazy annotations of Python 3.14 and the lazy imports of Python 3.15."""
+"""The user's code may use lazy annotations and lazy imports."""
 
-import sys
 from pathlib import Path
 
 import pytest
@@ -55,7 +54,6 @@ class Items:
 """
 
 
-@pytest.mark.skipif(sys.version_info < (3, 14), reason="needs the lazy annotations of Python 3.14")
 @pytest.mark.parametrize(
     ("command", "expected"),
     [
@@ -71,7 +69,6 @@ def test_an_annotation_may_name_what_is_undefined(command, expected, upheld):
     assert expected in result.out
 
 
-@pytest.mark.skipif(sys.version_info < (3, 15), reason="needs the lazy imports of Python 3.15")
 def test_stress_restores_the_state_behind_a_lazy_import(upheld):
     Path("lazily_imported.py").write_text("import threading\nITEMS, LOCK = [], threading.Lock()", encoding="utf-8")
     Path("lazy_items.py").write_text(LAZY_IMPORTS, encoding="utf-8")

@@ -151,7 +151,6 @@ def test_some_things_are_forbidden_behind_any_fence(source: str, called: str, in
     assert complaint(doing(source), plan) == f"{called} is called at node.py:17; use {instead} instead"
 
 
-@pytest.mark.skipif(sys.version_info < (3, 14), reason="needs the calls of Python 3.14")
 @pytest.mark.parametrize(
     "call",
     [

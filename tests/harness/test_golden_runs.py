@@ -4,7 +4,6 @@ After an intended change, `pytest -m "" --rewrite tests/harness/test_golden_runs
 digest hint at what has changed.
 """
 
-import sys
 from collections import Counter
 from pathlib import Path
 
@@ -53,7 +52,6 @@ def test_a_script(golden):
 
 
 @pytest.mark.linux("runs simulated services")
-@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the digest of a service depends on the version of Python")
 @pytest.mark.slow
 def test_a_service_with_a_power_loss(golden):
     with SimulatedCluster(SERVICE) as cluster:

@@ -7,6 +7,7 @@ import io
 import json
 import re
 import sys
+from compression import zstd
 from pathlib import Path
 
 import pytest
@@ -15,7 +16,6 @@ from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import Kind
 from upheld.histories.files import read_history, read_trace, write_history
 from upheld.histories.history import Header
-from upheld.histories.io import decompression as unpacking
 from upheld.histories.io.sources import Limits
 from upheld.histories.loading.directories import find_histories
 from upheld.histories.notation import parse, render
@@ -319,26 +319,12 @@ def test_misuse_says_what_is_wrong(tmp_path: Path, path: str, options: dict[str,
     assert complaint in str(caught.value)
 
 
-@pytest.mark.parametrize("name", ["compression.zstd", "backports.zstd"])
-def test_zstandard_is_read_by_whichever_library_there_is(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
-) -> None:
-    library = pytest.importorskip(name, exc_type=ImportError)
-    packed = library.compress((WRITE + WRITTEN).encode() * 2)
+def test_zstandard_is_read_unless_it_is_truncated(tmp_path: Path) -> None:
+    packed = zstd.compress((WRITE + WRITTEN).encode() * 2)
     path = file(tmp_path, packed, "history.jsonl.zst")
-    monkeypatch.setattr(unpacking, "_ZSTD_LIBRARIES", [name])
     assert len(read_history(path)) == 4
     with pytest.raises(MalformedHistory, match="corrupt or truncated"):
         read_history(file(tmp_path, packed[:-9], "damaged.zst"), format="jsonl")
-
-
-def test_zstandard_without_a_library_says_what_to_install(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def missing(name: str) -> None:
-        raise ImportError(name)
-
-    monkeypatch.setattr(unpacking, "import_module", missing)
-    with pytest.raises(UsageError, match=r"pip install backports\.zstd"):
-        read_history(file(tmp_path, b"\x28\xb5\x2f\xfd rest", "history.jsonl.zst"))
 
 
 def test_a_file_that_cannot_be_written_is_said_and_leaves_nothing_behind(tmp_path: Path) -> None:

@@ -10,13 +10,13 @@ import random
 import time
 import zipfile
 from collections.abc import Callable
+from compression import zstd
 from pathlib import Path
 
 import pytest
 
 from upheld import MalformedHistory, read_history
 from upheld.histories.formats.codec import PartialHistory
-from upheld.histories.io.decompression import zstd_library
 from upheld.histories.io.limits import Limits
 from upheld.histories.loading.directories import find_histories
 from upheld.histories.loading.options import ReadingOptions
@@ -31,18 +31,11 @@ def zipped(text: bytes) -> bytes:
     return file.getvalue()
 
 
-def zstd(text: bytes) -> bytes:
-    try:
-        return bytes(zstd_library("").compress(text))
-    except Exception:  # noqa: BLE001  # the library is optional
-        pytest.skip("no Zstandard library")
-
-
 COMPRESSORS: dict[str, Callable[[bytes], bytes]] = {
     "gzip": gzip.compress,
     "xz": lambda text: lzma.compress(text, preset=0),
     "bzip2": bz2.compress,
-    "zstd": zstd,
+    "zstd": zstd.compress,
     "zip": zipped,
 }
 

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import platform
 import runpy
 import shutil
 from functools import partial
@@ -167,9 +166,7 @@ def test_a_test_still_recognizes_its_failure(run, project, monkeypatch):
     path = project(run) / "plan.json"
     plan = read_plan(path)
     assert plan.expect.found
-    if plan.python:  # the digest covers the installed libraries, and the times that this Python measures
-        if plan.python.versions["python"] != platform.python_version():
-            pytest.skip("the plans of a service depend on the version of Python")
+    if plan.python:  # the digest covers the versions of Python and of the installed libraries
         monkeypatch.setattr(measurement, "versions_of", lambda _: dict(plan.python.versions))
     assert is_still_generated(plan, open_plan_registry(path, ReplayOptions(store=Path("runs"))))
 

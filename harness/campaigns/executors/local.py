@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from math import inf
+from multiprocessing.connection import wait
 from typing import Final
 
 from ....histories.errors import UsageError
@@ -18,7 +19,7 @@ from ...temporary_space import require_temporary_space
 from .. import hash_seeds
 from .backlog import Backlog
 from .contract import Job, Limits, SeedResult
-from .processes import kill_tree, wait_for_message
+from .processes import kill_tree
 from .work import HANG_TIMEOUT_S, MEMORY_MAX
 from .worker import Worker
 
@@ -96,7 +97,7 @@ class Local:
         while not is_abandoned() and self._dispatch():
             busy = [worker for worker in self._workers if worker.seeds]
             poll_s = min((each.meter.delay_s for each in busy if each.monitor and each.has_started), default=1.0)
-            wait_for_message([worker.connection for worker in busy], poll_s)
+            wait([worker.connection for worker in busy], poll_s)
             for worker in busy:
                 yield from self._collect(worker)
                 limit_s = self._choose_timeout(worker)

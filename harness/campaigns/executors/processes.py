@@ -12,7 +12,7 @@ import re
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from multiprocessing import connection, reduction
 from pathlib import Path
@@ -30,10 +30,6 @@ OUT_OF_MEMORY: Final = 112
 
 STANDARD_ERROR: Final = 2
 """The file descriptor for a worker's standard output, which must not mix with ours."""
-
-HANDLES_MAX: Final = 60
-"""The number of connections to wait for at once on Windows, where Python before 3.13 allows little more."""
-OTHER_HANDLES_POLL_S: Final = 0.01
 
 PARENT_POLL_S: Final = 0.25
 CLEANUP_S: Final = 0.5
@@ -98,13 +94,6 @@ def connect_to_parent() -> Any:
     with open(os.devnull, "rb") as empty:  # noqa: PTH123  # not a path
         os.dup2(empty.fileno(), 0)
     return parent
-
-
-def wait_for_message(connections: Sequence[Any], timeout_s: float) -> None:
-    """Wait until one of the connections may have a message or has been closed, or until the timeout."""
-    if sys.platform == "win32" and len(connections) > HANDLES_MAX:
-        connections, timeout_s = connections[:HANDLES_MAX], min(timeout_s, OTHER_HANDLES_POLL_S)
-    connection.wait(connections, timeout_s)
 
 
 @contextmanager

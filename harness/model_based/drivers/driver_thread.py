@@ -22,7 +22,6 @@ from typing import Any, Final
 from ....histories.errors import UsageError
 from ....platforms.watchdog import HangTimer
 from ....usercode.blame import message_of
-from ....usercode.stacks import current_frames
 from ....usercode.time_limits import TimeUp
 from ...clients.call_thread import CallThread
 
@@ -90,6 +89,6 @@ def _refuse_if_bound_to_caller(error: BaseException) -> None:
 
 def _traceback_of(thread: CallThread) -> TracebackType | None:
     trace = None
-    for frame, line in walk_stack(current_frames()[thread.ident]):
+    for frame, line in walk_stack(sys._current_frames()[thread.ident]):  # noqa: SLF001  # documented
         trace = TracebackType(trace, frame, frame.f_lasti, line)
     return trace

@@ -4,19 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import sys
 from collections.abc import Iterator
 from traceback import walk_stack
 from types import FrameType
-from typing import Any, Final
+from typing import Any
 
-from ....usercode.stacks import current_frames
 from ..source_lines import only_carries
 from . import sites
 from .errors import STANDARD_LIBRARY, locate_frames
 from .link import LINK
-
-WALKERS: Final = (__name__, current_frames.__module__)
-"""The modules that read stacks. Keeping one of their frames makes a cycle, which keeps the program's variables alive."""
 
 
 def _awaiting_frames(coroutine: Any) -> Iterator[tuple[FrameType, int]]:
@@ -28,8 +25,9 @@ def _awaiting_frames(coroutine: Any) -> Iterator[tuple[FrameType, int]]:
 
 def _find_stacks() -> Iterator[tuple[str, list[tuple[FrameType, int]]]]:
     """Yield the name and stack of each thread and task. A thread in a selector is an idle server loop, and is omitted."""
-    for ident, top in current_frames().items():
-        stack = [(frame, line) for frame, line in walk_stack(top) if frame.f_globals.get("__name__") not in WALKERS]
+    for ident, top in sys._current_frames().items():
+        # Keeping a frame of this module would make a cycle, which keeps the program's variables alive.
+        stack = [(frame, line) for frame, line in walk_stack(top) if frame.f_globals is not globals()]
         if all(frame.f_globals.get("__name__") != "selectors" for frame, _ in stack):
             yield sites.name_thread(ident), stack
     del top, stack

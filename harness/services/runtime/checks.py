@@ -68,7 +68,6 @@ class CheckTracer:
 
     @contextmanager
     def _installed(self) -> Iterator[None]:
-        sys._getframe().f_trace_opcodes = True  # Python 3.12 needs one such frame before `settrace`
         threading.settrace(self._on_call)
         sys.settrace(self._on_call)
         try:
@@ -125,7 +124,7 @@ class CheckTracer:
                 checks[assertions[frame.f_lasti]] = True
             return on_instruction
 
-        frame.f_trace = on_instruction  # since Python 3.13, the next line has no effect on a frame without this
+        frame.f_trace = on_instruction  # the next line has no effect on a frame without this
         frame.f_trace_opcodes = True  # an assertion may share its line with an `if`
         return on_instruction
 

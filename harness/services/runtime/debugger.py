@@ -11,7 +11,6 @@ from traceback import walk_stack
 from types import FrameType, SimpleNamespace
 from typing import Any, Final, NoReturn
 
-from ....usercode.stacks import current_frames
 from .errors import describe
 from .hashing import unnumbered
 from .imports import UPHELD, is_library_file, is_standard
@@ -33,7 +32,7 @@ def _is_users(frame: FrameType) -> bool:
 
 def _all_frames() -> list[FrameType]:
     """Return the frames of all threads, innermost first, starting with the current thread."""
-    return [frame for top in (sys._getframe(1), *current_frames().values()) for frame, _ in walk_stack(top)]
+    return [frame for top in (sys._getframe(1), *sys._current_frames().values()) for frame, _ in walk_stack(top)]
 
 
 def _read_line() -> str:

@@ -47,8 +47,8 @@ def _on_log(_: object, level: int) -> None:
 
 
 def _on_traceback(*arguments: object) -> None:
-    # Since Python 3.13, `sys.excepthook` prints an unhandled exception through `traceback`, with this limit.
-    builtin_limit = getattr(traceback, "BUILTIN_EXCEPTION_LIMIT", object())
+    # `sys.excepthook` prints an unhandled exception through `traceback`, with this limit.
+    builtin_limit = vars(traceback)["BUILTIN_EXCEPTION_LIMIT"]
     if not any(argument is builtin_limit for argument in arguments):
         report_handled()
 

@@ -12,7 +12,6 @@ from os import _exit, write
 from traceback import walk_stack
 from typing import Final, NoReturn
 
-from ....usercode.stacks import current_frames
 from .errors import format_refusal
 from .link import LINK
 from .patching import patch
@@ -23,7 +22,7 @@ REFUSED: Final = "refused: "
 
 def refuse_from_any_thread(call: str, advice: str) -> NoReturn:
     """Refuse and exit. If this thread runs none of the user's code, name the line of another thread."""
-    frames = [each for top in (sys._getframe(), *current_frames().values()) for each in walk_stack(top)]
+    frames = [each for top in (sys._getframe(), *sys._current_frames().values()) for each in walk_stack(top)]
     write(LINK.report_descriptor, f"{REFUSED}{format_refusal(call, advice, frames)}\n".encode())
     _exit(1)
 

@@ -23,7 +23,7 @@ class _Unbound(partial[Any]):
 
 
 def patch(owner: Any, /, **replacements: Any) -> None:
-    """Replace those of the named attributes that a module or class has in this version of Python."""
+    """Replace those of the named attributes that a module or class has on this platform."""
     for name, replacement in replacements.items():
         if (original := getattr(owner, name, None)) is None:
             continue

@@ -88,13 +88,10 @@ def _start_new_thread(function: Callable[..., object], arguments: Any, keywords:
 
 
 def _context_of(thread: Any) -> Context:
-    """Return the context in which a thread starts. Since Python 3.14, it can be passed in or inherited."""
-    if sys.version_info >= (3, 14):
-        if thread._context is not None:  # an empty context is false
-            return cast("Context", thread._context)
-        if sys.flags.thread_inherit_context:
-            return copy_context()
-    return Context()
+    """Return the context in which a thread starts, which can be passed in or inherited."""
+    if thread._context is not None:  # an empty context is false
+        return cast("Context", thread._context)
+    return copy_context() if sys.flags.thread_inherit_context else Context()
 
 
 def _start(self: Any) -> None:

@@ -15,17 +15,14 @@ def discards_host_name(caller: FrameType) -> bool:
     """Return whether the call in progress takes one other field of the result, or unpacks the host name into `_`."""
     instructions = [each for each in dis.get_instructions(caller.f_code) if each.opname != "EXTENDED_ARG"]
     before = [each for each in instructions if each.offset < caller.f_lasti]
-    if [each.argval for each in before if each.opname not in {"PRECALL", "PUSH_NULL"}][-1:] != ["uname"]:
+    if [each.argval for each in before if each.opname != "PUSH_NULL"][-1:] != ["uname"]:
         return False  # the result may go to C code
     use, *rest = instructions[len(before) + 1 :]
     if use.opname == "LOAD_ATTR":
         return use.argval in COMMON_FIELDS
     if use.opname in {"LOAD_CONST", "LOAD_SMALL_INT"}:
-        is_subscript = rest[0].opname == "BINARY_SUBSCR" or rest[0].argrepr == "[]"
-        return is_subscript and use.argval in COMMON_FIELDS.values()
+        return rest[0].argrepr == "[]" and use.argval in COMMON_FIELDS.values()
     stores = takewhile(lambda each: each.opname.startswith(("STORE_", "POP_TOP")), rest)
     targets = [name for each in stores for name in each.argrepr.split(", ")]  # one instruction may store two
-    return use.opname == "UNPACK_SEQUENCE" and targets[1:2] in (
-        ["_"],
-        [""],
-    )  # Python 3.13 pops a value that is overwritten
+    # The compiler pops a value that is overwritten, and that instruction names no target.
+    return use.opname == "UNPACK_SEQUENCE" and targets[1:2] in (["_"], [""])

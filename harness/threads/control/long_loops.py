@@ -6,11 +6,8 @@ runs, so no visit is ruled out. Each place is counted by itself, so a rare branc
 
 from __future__ import annotations
 
-import dis
 from collections.abc import Iterator
-from functools import lru_cache
-from itertools import chain, cycle, groupby, repeat
-from types import CodeType
+from itertools import chain, cycle, repeat
 from typing import Final
 
 FIRST_VISITS: Final = 1_000
@@ -37,14 +34,3 @@ class LoopSampler(dict[int, Iterator[int]]):
             self.clear()  # new code may call the functions of an earlier loop with other data
         self[key] = weights = chain(repeat(1, FIRST_VISITS), cycle(self._period))
         return weights
-
-
-@lru_cache(maxsize=1_000)
-def find_branching_offsets(code: CodeType) -> frozenset[int]:
-    """Return the offsets in lines that go on after a conditional jump. Such a line cannot be skipped as a whole."""
-    offsets: set[int] = set()
-    for _, group in groupby(dis.get_instructions(code), lambda each: each.positions and each.positions.lineno):
-        line = list(group)
-        if any("_IF_" in each.opname for each in line[:-1]):
-            offsets.update(each.offset for each in line)
-    return frozenset(offsets)

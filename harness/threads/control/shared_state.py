@@ -47,9 +47,6 @@ BUILDING_BLOCKS: Final = frozenset(
 )
 """The standard library modules whose objects can hold shared state."""
 
-LAZY_IMPORT: Final = getattr(types, "LazyImportType", None)
-"""The type of a name that `lazy import` has bound and nothing has used yet, since Python 3.15."""
-
 ABSENT: Final = object()
 """The marker for a missing value."""
 
@@ -150,7 +147,7 @@ class SharedState:
                 self._queue.append(target.__wrapped__)
                 if not target.cache_info().currsize:
                     self._restores.append(target.cache_clear)
-            case _ if type(target) is LAZY_IMPORT:
+            case _ if type(target) is types.LazyImportType:  # bound by `lazy import`, and not used yet
                 name = repr(target).split("'")[1]  # no attribute has it, and resolving would import the module
                 self._queue += (sys.modules.get(name), sys.modules.get(name.rpartition(".")[0]))
             case ThreadPoolExecutor():

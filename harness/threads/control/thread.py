@@ -15,7 +15,6 @@ from .locks import REAL_LOCK, WAITERS, Begin, VisibleLock, launch
 from .log import RunLog
 from .long_loops import LoopSampler
 from .points import Place, Point, Points, is_generated_for_us
-from .tracing import trace_thread
 
 NO_OPERATION: Final = 1 << 30
 """The operation number of a thread that has not started an operation."""
@@ -221,7 +220,6 @@ class Thread:
         self.loops = None if phase is None else LoopSampler(phase)
         self.is_watched = True
         try:
-            with trace_thread(self, self._scheduler.points):
-                yield
+            yield
         finally:
             self.is_watched = False

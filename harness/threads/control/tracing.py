@@ -1,10 +1,6 @@
 """Notifies controlled threads before each instruction that is a switch point, and when an assertion fails.
 
-Python 3.11 uses trace functions for this. Python 3.12 and later use `sys.monitoring`, which makes fewer callbacks and
-does not crash.
-
-Both also note the executed lines. `usercode.line_recording` cannot do that here: on Python 3.11 it inserts calls, which
-would be switch points.
+It uses `sys.monitoring`, and also notes the executed lines.
 """
 
 from __future__ import annotations
@@ -13,11 +9,11 @@ import _thread
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from types import CodeType, FrameType
+from types import CodeType
 from typing import Any, Final
 
-from .locks import WAITERS, Waiter
-from .long_loops import LoopSampler, find_branching_offsets
+from ....histories.errors import UsageError
+from .locks import WAITERS
 from .points import Point, Points
 
 TOOL: Final = 4
@@ -25,77 +21,17 @@ TOOL: Final = 4
 
 
 @contextmanager
-def trace_thread(thread: Waiter, points: Points) -> Iterator[None]:
-    """Trace the current thread during the block. Does nothing on Python 3.12 and later; see `monitor_threads`."""
-    if sys.version_info >= (3, 12):
-        yield
-        return
-
-    def on_call(frame: FrameType, _event: str, _argument: Any) -> Any:
-        code_points = points.of(frame.f_code)
-        if code_points is None:
-            return None
-        lines = points.lines.get(id(frame.f_code))
-        pending = lines.pending if lines else set()
-        if thread.loops is not None:
-            return _trace_sampled(frame, thread, thread.loops, code_points, pending)
-
-        def on_event(frame: FrameType, event: str, argument: Any) -> Any:
-            if event == "opcode":
-                if frame.f_lasti in code_points:
-                    thread.at((frame.f_code, frame.f_lasti), code_points[frame.f_lasti])
-            elif event == "line":
-                pending.discard(frame.f_lineno)
-            elif event == "exception" and isinstance(argument[1], AssertionError):
-                thread.note_assertion(argument[1])
-            return on_event
-
-        frame.f_trace_lines, frame.f_trace_opcodes = bool(pending), True
-        return on_event
-
-    sys.settrace(on_call)
-    try:
-        yield
-    finally:
-        sys.settrace(None)
-
-
-def _trace_sampled(
-    frame: FrameType, thread: Waiter, loops: LoopSampler, code_points: dict[int, Point], pending: set[int]
-) -> Any:
-    """Return a trace function that skips whole lines of long loops, to save a callback for each of their instructions."""
-    code = frame.f_code
-    code_id, branching, line_weight = id(code), find_branching_offsets(code), 0
-
-    def on_event(frame: FrameType, event: str, argument: Any) -> Any:
-        nonlocal line_weight
-        offset = frame.f_lasti
-        if event == "line":
-            if pending:
-                pending.discard(frame.f_lineno)
-            if offset in branching or not thread.is_watched:
-                line_weight, frame.f_trace_opcodes = 0, True
-            else:
-                line_weight = next(loops[code_id + offset])
-                frame.f_trace_opcodes = line_weight > 0
-        elif event == "opcode" and offset in code_points and thread.is_watched:
-            if weight := line_weight or next(loops[code_id + offset]):
-                thread.at((code, offset), code_points[offset], weight)
-        elif event == "exception" and isinstance(argument[1], AssertionError):
-            thread.note_assertion(argument[1])
-        return on_event
-
-    frame.f_trace_lines = frame.f_trace_opcodes = True
-    return on_event
-
-
-@contextmanager
 def monitor_threads(points: Points) -> Iterator[None]:
-    """Trace all controlled threads during the block. Does nothing on Python 3.11; see `trace_thread`."""
-    if sys.version_info < (3, 12):
-        yield
-        return
-    monitoring: Any = sys.monitoring
+    """Trace all controlled threads during the block.
+
+    Raises:
+        UsageError: Another tool has taken the ID `TOOL`.
+    """
+    monitoring = sys.monitoring
+    if (other := monitoring.get_tool(TOOL)) is not None:
+        raise UsageError(
+            f"cannot control threads while {other!r} uses tool ID {TOOL} of sys.monitoring; run without it"
+        )
     events, instrumented = monitoring.events, []
     known: dict[int, Point] = {}  # with the keys of `LoopSampler`
 

@@ -53,7 +53,7 @@ def find_own_code(machine: type, functions: Iterable[Any]) -> set[CodeType]:
         found = [code for at, code in enumerate(codes([function])) if not at or code.co_name in COMPREHENSIONS]
         for code in (each for each in found if each not in own):
             own.add(code)
-            called = [e.argval for e in dis.get_instructions(code) if e.opname == "LOAD_METHOD" or "|self" in e.argrepr]
+            called = [e.argval for e in dis.get_instructions(code) if "|self" in e.argrepr]
             pending += [inspect.getattr_static(base, str(name), None) for name in called for base in machine.__mro__]
     return own
 

@@ -331,7 +331,7 @@ def _leaves_block(place: Place) -> bool:
     code, offset = place
     if code.co_code[offset] != dis.opmap["CALL"]:
         return False
-    *before, call = [each for each in dis.get_instructions(code) if each.offset <= offset and each.opname != "PRECALL"]
+    *before, call = [each for each in dis.get_instructions(code) if each.offset <= offset]
     return all(
         each.opname in CONSTANT_LOADS and each.argval is None and each.positions == call.positions
         for each in before[-3:]

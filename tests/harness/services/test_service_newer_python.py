@@ -1,6 +1,5 @@
-"""The calls of Python 3.12 and later are simulated or refused."""
+"""The recent additions to the standard library are simulated or refused."""
 
-import sys
 from functools import partial
 
 import pytest
@@ -12,7 +11,6 @@ from upheld.harness.services.host import close_servers
 
 pytestmark = [
     pytest.mark.slow,
-    pytest.mark.skipif(sys.version_info < (3, 14), reason="needs the calls of Python 3.14"),
     pytest.mark.linux("runs simulated services"),
 ]
 run = partial(service_runs.run, "newer_python.py")

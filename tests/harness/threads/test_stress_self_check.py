@@ -14,11 +14,8 @@ import pytest
 
 from upheld import Refuted, Undecided, Upheld, stress
 from upheld.harness.threads import replay
-from upheld.harness.threads.control.points import GIL_RELEASE_OPCODES, HAS_GIL
+from upheld.harness.threads.control.points import HAS_GIL
 from upheld.histories.errors import UsageError
-
-SWITCHES_BETWEEN_LOCKS = not HAS_GIL or "BEFORE_WITH" in GIL_RELEASE_OPCODES
-"""Otherwise, a thread stops between two locks only to wait for a third thread."""
 
 
 class Tickets:
@@ -183,7 +180,7 @@ class Stopwatch:
         (ExpiringMap, "exception", 2),  # the entry expires in a stall
         (StolenWakeup, "exception", 3),
         (LostWakeup, "hang", 2),
-        (LockOrder, "hang", 2 if SWITCHES_BETWEEN_LOCKS else 3),
+        (LockOrder, "hang", 3 if HAS_GIL else 2),  # with the GIL, a thread stops between two locks only for a third
     ],
 )
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-"""Each action uses a part of the standard library that Python 3.11 lacks."""
+"""Each action uses a recent addition to the standard library."""
 
 import _thread
 import concurrent.futures
