@@ -123,7 +123,7 @@ def test_a_link_that_the_preparation_has_removed_stays_away(project):
     later = Folder(project / "src" / "n1", SeededRng(Random(0)))
     prepared.provide({f"{prepared.path}/{name}": f"{project}/app.conf" for name in ("seed", "kept")})
     (prepared.path / "seed").unlink()
-    later.restore(prepared.save(0, project), project)
+    later.restore(prepared.save(0, project), project, {}.__getitem__)
     later.provide({f"{later.path}/{name}": f"{project}/app.conf" for name in ("seed", "kept")})
     assert [each.name for each in later.path.iterdir()] == ["kept"]
 
