@@ -62,8 +62,7 @@ def _conditions(witness: Witness, table: Table, level: Level) -> Iterator[tuple[
 def _session_pairs(table: Table, is_committed: Mask) -> tuple[Column, Column]:
     """Return each committed transaction's last ok predecessor in its session, and the transactions that have one."""
     rows = np.flatnonzero(is_committed)[np.argsort(table.session[is_committed], kind="stable")]
-    committed_at = np.where(table.outcome[rows] == OK, np.arange(len(rows)), -1)
-    previous = np.maximum.accumulate(committed_at)[:-1]
+    previous = np.maximum.accumulate(np.where(table.outcome[rows] == OK, np.arange(len(rows)), -1))[:-1]
     exists = (previous >= 0) & (table.session[rows[previous]] == table.session[rows[1:]])
     return rows[previous[exists]], rows[1:][exists]
 

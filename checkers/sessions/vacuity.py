@@ -77,8 +77,7 @@ class Vacuity:
         reader, key, _ = relation.reads[order].T
         writes_too = np.isin(reader, relation.writes[:, 0])
         is_new = np.diff(codes[order], prepend=-1) != 0
-        new_at = np.where(is_new, np.arange(len(order)), 0)
-        begins = np.maximum.accumulate(new_at)
+        begins = np.maximum.accumulate(np.where(is_new, np.arange(len(order)), 0))
         definite, read_only = (
             np.append([0], np.cumsum(chosen))
             for chosen in (relation.is_definite[reader], relation.is_definite[reader] & ~writes_too)

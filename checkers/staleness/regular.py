@@ -60,8 +60,7 @@ def classify_reads(relation: ReadsFrom, spans: Spans) -> Reads:
         invoked, spans.on_axis(key, np.where(is_initial, START, spans.ended[source])), side="right"
     )
     is_stale = earliest[first_later] < spans.on_axis(key, spans.began[reader])
-    earliest_at = np.where(ended == earliest, np.arange(len(ended)), len(ended))
-    earliest_writer = np.minimum.accumulate(earliest_at[::-1])[::-1]
+    earliest_writer = np.minimum.accumulate(np.where(ended == earliest, np.arange(len(ended)), len(ended))[::-1])[::-1]
     return Reads(
         is_future=~is_initial & (spans.ended[reader] < spans.began[source]),
         overwriter=np.append(writers, [NO_WRITE])[np.where(is_stale, earliest_writer[first_later], len(writers))],

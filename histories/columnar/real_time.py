@@ -147,8 +147,9 @@ def session_numbers(columns: Columns) -> Rows:
     """Return a session number for each row: that of the session named by its invocation, or else that of its process."""
     by_process = stable_argsort(columns.process)
     sessions = columns.session[by_process]
-    invoke_at = np.where(columns.kind[by_process] == _INVOKE, np.arange(len(by_process)), 0)
-    last_invocation = np.maximum.accumulate(invoke_at)
+    last_invocation = np.maximum.accumulate(
+        np.where(columns.kind[by_process] == _INVOKE, np.arange(len(by_process)), 0)
+    )
     numbers = np.empty(len(by_process), dtype=np.int64)
     numbers[by_process] = sessions[last_invocation]
     return np.where(numbers == ABSENT, len(columns.sessions) + columns.process, numbers)

@@ -33,8 +33,7 @@ def build_schedule(subhistory: Subhistory, facts: Facts, relaxed_order: Integers
     key, is_put = renumber_codes(cell)[1], kind == LEAVES
     role = np.select((is_put, kind == MISSES, value == facts.start), (PUT, PENDING_GET, MISS), HIT)
     by_key = relaxed_order[np.argsort(key[relaxed_order], kind="stable")]
-    put_at = np.where(is_put[by_key], np.arange(len(by_key)), 0)
-    last_put = by_key[np.maximum.accumulate(put_at)]
+    last_put = by_key[np.maximum.accumulate(np.where(is_put[by_key], np.arange(len(by_key)), 0))]
     hits, puts = by_key[role[by_key] == HIT], last_put[role[by_key] == HIT]
     source, last_invoked, deadline = (
         np.full(len(subhistory), NEVER),

@@ -116,8 +116,7 @@ def _lines(page: Page, header: Mapping[str, Any], notation: Notation) -> Iterato
 def _invocation_rows(columns: Columns) -> Rows:
     """Return for each row the row of its process's latest invocation, or the row itself if there is none."""
     rows = stable_argsort(columns.process)
-    invoke_at = np.where(columns.kind[rows] == _INVOKE, np.arange(len(rows)), 0)
-    last = np.maximum.accumulate(invoke_at)
+    last = np.maximum.accumulate(np.where(columns.kind[rows] == _INVOKE, np.arange(len(rows)), 0))
     invocation = np.empty(len(rows), dtype=np.int64)
     is_found = (columns.process[rows[last]] == columns.process[rows]) & (columns.kind[rows[last]] == _INVOKE)
     invocation[rows] = np.where(is_found, rows[last], rows)
