@@ -12,6 +12,8 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.plan import Plan
+from ...harness.services.observer import read_results
+from ...harness.services.properties import properties_of
 from ...harness.shrinking.failure import find_move
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError
@@ -35,6 +37,7 @@ NOT_AT_RISK: Final = (
     'the final reads of cluster.finish(); check a consistency model, as in check("linearizable"), or run a campaign'
 )
 NOT_FINISHED: Final = f"it is about the time after all faults and updates; {FINISH_FIRST}"
+NOT_OBSERVED: Final = f"`always` and `eventually` are checked after all faults and calls; {FINISH_FIRST}"
 
 
 def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *, is_finished: bool) -> Verdict:
@@ -71,6 +74,10 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
         return verdict
     if is_vacuous(verdict) and damaged_nodes(evidence):  # its reason names the damage
         return verdict
+    planner = planner_of(system)
+    is_unobserved = planner and properties_of(planner.service) and not read_results(evidence)
+    if is_unobserved and isinstance(verdict, Undecided) and not verdict.retries:
+        return _vacuous(claim, NOT_OBSERVED)
     own = without_final_writes(evidence, system)
     reason = _why_not_at_risk(claim, own)
     # A checker that has reached a limit stays undecided, so that no other claim can carry the pass.

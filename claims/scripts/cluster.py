@@ -187,11 +187,11 @@ class SimulatedCluster:
         self._step().invoke(operation, call.complete)
         return call
 
-    def _perform(self, operation: PlannedOperation) -> None:
+    def _perform(self, operation: PlannedOperation) -> StartedCall:
         """Perform an operation of the ending, which already has the number of its client."""
         call = StartedCall(operation, self._wait_for)
         self._step().invoke(operation, call.complete)
-        call.wait()
+        return call.wait()
 
     def _bind(self, action: str, arguments: tuple[Any, ...]) -> tuple[Any, Any]:
         values = freeze_all(arguments)
@@ -448,6 +448,9 @@ class SimulatedCluster:
 
         A service with `must_recover` then gets each kind of write on the key "upheld_probe", if it is a map. Its
         failed calls are repeated until they succeed, or show that it does not recover.
+
+        A service with `always` or `eventually` and no model gets each action on that key, in place of the reads.
+        These functions are called last.
         """
         driver = self._step()
         for number in list(driver.active):
@@ -471,11 +474,16 @@ class SimulatedCluster:
             driver.advance(driver.now + read.at_ns)
             for client, node in readers:
                 self._read_with_retries(client, replace(read, node=node, timeout_ns=timeout_ns))
+        for attempts in ending.plan_attempts():
+            for attempt in attempts:
+                if self._perform(replace(attempt, timeout_ns=timeout_ns)).outcome == "ok":
+                    break
         self._repeat_failed_calls()
         if writes := ending.plan_writes():
             for write in writes:
                 self._perform(replace(write, timeout_ns=timeout_ns))
             self._repeat_failed_calls()
+        driver.observe()
 
     def _repeat_failed_calls(self) -> None:
         driver = self._driver
@@ -508,7 +516,8 @@ class SimulatedCluster:
 
         Args:
             names: Consistency models such as "linearizable", or claims of the system. Default: its safety claims
-                and, after `finish`, those about convergence, durability and recovery.
+                and, after `finish`, those about convergence, durability and recovery, and a service's `always` and
+                `eventually`.
             model: The name of the object model for a consistency model. Default: the system's own, or an inferred one.
         """
         if not all(isinstance(each, str) for each in (*names, model)):

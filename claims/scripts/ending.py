@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import pairwise
+from itertools import count, pairwise, product
 from typing import Final
 
 from msgspec.structs import replace
@@ -21,7 +21,9 @@ from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.services.deadline import DEADLINE_FACTOR, RECOVERY_BOUND
 from ...harness.services.nodes import FINAL_WRITER
+from ...harness.services.plans.operations import FINAL_ATTEMPTS, SCRIPT_PROBE_KEY
 from ...harness.services.plans.planner import Planner
+from ...harness.services.properties import numbers_calls
 from ...harness.swarm import RECOVERY_NS
 from ...harness.system import System
 from ...harness.timing import plan_delays
@@ -32,6 +34,7 @@ from ...histories.values import Value, freeze, identity, to_json
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
 from .arguments import campaign_plan
+from .properties import find_failure_times, without_outdated_results
 from .services import planner_of, targets_of, without_final_writes
 from .updates import CALL_EFFECTS, calls_of, writes_of
 
@@ -83,6 +86,10 @@ class Ending:
 
     def plan_writes(self) -> list[PlannedOperation]:
         """Return the calls that follow the reads, with their clients and nodes."""
+        return []
+
+    def plan_attempts(self) -> list[list[PlannedOperation]]:
+        """Return the attempts at each call that replaces the reads. They end at the first success."""
         return []
 
     def is_reached(self, evidence: Evidence) -> bool:
@@ -218,9 +225,32 @@ class ServiceEnding(Ending):
         """Return each kind of write for each node, if the service must recover and has a key to spare."""
         return [replace(each, client=FINAL_WRITER) for each in self.planner.plan_final_writes(self.plan)]
 
+    def plan_attempts(self) -> list[list[PlannedOperation]]:
+        """Return each action of an application for each target, with new numbers.
+
+        They have a key of their own, because another call with a key of the script could repair its damage.
+        """
+        service = self.planner.service
+        if not numbers_calls(service):
+            return []
+        used = (each.argument for each in self.plan.operations if isinstance(each.argument, int))
+        numbers = count(1 + max(used, default=0))
+        calls = []
+        for action, node in product(service.actions, service.targets or self.plan.node_ids):
+            call = PlannedOperation(FINAL_WRITER, 0, action, SCRIPT_PROBE_KEY, node=node)
+            calls.append([replace(call, argument=next(numbers)) for _ in range(FINAL_ATTEMPTS)])
+        return calls
+
+    def without_outdated_phases(self, evidence: Evidence) -> Evidence:
+        return without_outdated_results(super().without_outdated_phases(evidence))
+
+    def find_earlier_ends(self, evidence: Evidence) -> Iterator[int]:
+        yield from super().find_earlier_ends(evidence)
+        yield from find_failure_times(evidence)
+
     def _is_known_update(self, operation: PlannedOperation) -> bool:
         workload = self.planner.model_workload
-        if isinstance(workload, LockWorkload) or operation.undoes:
+        if isinstance(workload, LockWorkload) or operation.undoes or numbers_calls(self.planner.service):
             return True
         if workload is None or operation.action == "txn":
             return super()._is_known_update(operation)

@@ -2,7 +2,7 @@
 
 It is new, so no fault has broken its connections, and its queries are not part of the history. Each function is called
 again until it holds or the deadline has passed, except that a failed `always` is final. With the long wait of
-`campaigns.late_work`, the calls go on after the deadline.
+`campaigns.late_work`, the calls go on after the deadline. A script may go on afterwards, and use it again.
 """
 
 from __future__ import annotations
@@ -81,13 +81,16 @@ def read_results(evidence: Evidence) -> list[tuple[Note, PropertyResult]]:
 
 
 class Observer(ServiceNode):
-    """Calls the functions one after another, and then ends the run. Its process starts with the first call."""
+    """Calls the functions one after another, and then reports that it is done. Its process starts with the first call."""
 
     def __init__(
         self, context: Context, current_run: Callable[[], ServiceRun], properties: Sequence[UserProperty]
     ) -> None:
         super().__init__(context, current_run)
-        self._remaining = deque(enumerate(properties))
+        self._properties = properties
+        self._remaining = deque[tuple[int, UserProperty]]()
+        self._on_done: Callable[[], None]
+        self._history_length = 0
         self._names = [each.name for each in properties]
         self._operations: Sequence[Operation] = ()
         self._encoded_calls = ""
@@ -115,17 +118,22 @@ class Observer(ServiceNode):
     def on_start(self, out: Any, /) -> None:
         self.out = out
         if self._current_run().output is not None:
-            out.kernel.before_end = self._begin
+            out.kernel.observe = self._begin
 
-    def _begin(self) -> None:
+    def _begin(self, on_done: Callable[[], None]) -> None:
         kernel = self.out.kernel
-        phases = kernel.plan.phases
-        period_ns, self._bound_ns = compute_recovery(phases.quiet_ns - phases.heal_ns, kernel.settings)
+        if self._remaining:  # in the replay of a script, changed code has delayed the previous results
+            self._reset()
+        self._remaining.extend(enumerate(self._properties))
+        self._on_done = on_done
+        self._history_length = len(kernel.history)
+        heal_ns = kernel.phase_ns["heal"]
+        period_ns, self._bound_ns = compute_recovery(kernel.phase_ns["quiet"] - heal_ns, kernel.settings)
         self._scale_ns = max(MS, period_ns // QUIET_SCALES)
         self._operations = kernel.history.build().operations
         self._encoded_calls = json.dumps([_record(each) for each in self._operations])
         # The work that the last call has caused needs as much time as any other.
-        idle_ns = max([phases.heal_ns, *(each.completed_ns or 0 for each in self._operations)])
+        idle_ns = max([heal_ns, *(each.completed_ns or 0 for each in self._operations)])
         self._deadline_ns = idle_ns + self._bound_ns
         self._latest_deadline_ns = idle_ns + WAIT_FACTOR_MAX * self._bound_ns
         if kernel.settings.get(LONG_WAIT):
@@ -147,7 +155,7 @@ class Observer(ServiceNode):
         if self.process is None:
             self._sent_lines = self._sent_requests = 0
             super().on_start(self.out)
-        faults_ended = self.out.kernel.plan.phases.heal_ns / SECOND
+        faults_ended = self.out.kernel.phase_ns["heal"] / SECOND
         self.deliver(("observe", self._remaining[0][0], self._encoded_calls, faults_ended))
 
     def deliver(self, *events: Entry) -> None:
@@ -238,12 +246,27 @@ class Observer(ServiceNode):
         self._last_message = None
         self._is_late = False
         result = PropertyResult(location, function.option, function.name, outcome, message, cited)
-        self.out.kernel.note(self.name, PROPERTY, tuple(result))
+        kernel = self.out.kernel
+        # The function may have seen the effects of a later step of the script, of which it was not told.
+        is_outdated = kernel.plan.script and len(kernel.history) > self._history_length
+        if not is_outdated:
+            kernel.note(self.name, PROPERTY, tuple(result))
         self.out.cancel_timer(TIMEOUT)
-        if self._remaining and outcome != "fails":
+        if self._remaining and outcome != "fails" and not is_outdated:
             self.out.set_timer(CALL, 0)
-        else:
-            self.out.kernel.stop()
+            return
+        if kernel.plan.script:
+            self._reset()
+        self._on_done()
+
+    def _reset(self) -> None:
+        """End the process and forget the calls so far, so that the next ones are made on a new machine."""
+        self.kill()
+        self.out.cancel_timer(TIMEOUT)
+        self._remaining.clear()
+        self._last_message = None
+        self._is_late = False
+        self._events_at_deadline = 0
 
     def _end_connections(self) -> None:
         self.transport.close_all()

@@ -48,7 +48,7 @@ def numbers_calls(service: Service) -> bool:
 
 
 def refuse_properties(service: Service, subject: str) -> None:
-    """Raise `UsageError` if `subject`, such as "a script", would ignore a function, or lacks a client."""
+    """Raise `UsageError` if `subject`, such as "a suite", would ignore a function, or lacks a client."""
     if properties := properties_of(service):
         option = properties[0].option
         raise UsageError(f"{subject} cannot check `{option}`; use `upheld run` or `check_service`, or remove it")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld import History, Service, SimulatedCluster, Undecided, UsageError, parse
+from upheld import History, Service, Undecided, UsageError, parse
 from upheld.claims.services.properties import with_new_numbers
 from upheld.harness.campaigns.features import RuleFeature, count_uses, select_features
 from upheld.harness.plan import read_plan
@@ -123,11 +123,6 @@ def test_invalid_options_are_rejected(options, message):
 def test_other_commands_refuse_the_functions(upheld, command):
     result = upheld(*command, f"{FILE}:STORE")
     assert (result.status, "cannot check `eventually`" in words(result.err)) == (2, True)
-
-
-def test_a_script_refuses_the_functions():
-    with pytest.raises(UsageError, match="a script cannot check `eventually`"):
-        SimulatedCluster(f"{FILE}:STORE")
 
 
 @pytest.mark.slow
