@@ -18,6 +18,9 @@ ADMIN: Final = "admin"
 OBSERVER: Final = "observer"
 """The machine that calls `always` and `eventually`."""
 
+MAKE_SHARED: Final = "<shared>"
+"""The action of the call that a service's `shared` gets."""
+
 
 def address_of(name: str, nodes: Sequence[str] = ()) -> str:
     """Return the IPv4 address of a machine, such as `c0` or one of the `nodes`. Numbered nodes need not be listed."""
@@ -113,9 +116,13 @@ class Machine:
 
 
 class ServiceCall(NamedTuple):
-    """An operation for a client to perform, and the host name of the node to contact."""
+    """An operation for a client to perform, and the host name of the node to contact.
+
+    `shared` is the value that the service's `shared` has made for the key, or None if there is no such function.
+    """
 
     action: str
     key: Any
     argument: Any
     node: str
+    shared: Any = None

@@ -29,6 +29,7 @@ class RecordedCall(NamedTuple):
         result: What it returned, or None.
         start, end: The times of its invocation and its outcome, in seconds on the simulator's clock.
         client, node: The machine that made it, such as "c0", and the node that this machine was given.
+        shared: The value that the service's `shared` has made for the key, or None if there is no such function.
     """
 
     action: str
@@ -40,6 +41,7 @@ class RecordedCall(NamedTuple):
     end: float
     client: str
     node: str
+    shared: Any = None
 
     @property
     def ok(self) -> bool:
@@ -124,7 +126,7 @@ class ObservedRun:
     """The argument of a service's `always` and `eventually`. No crash or partition removes anything from it.
 
     Attributes:
-        calls: The calls of all clients, in the order of their invocations.
+        calls: The calls of all clients, in the order of their invocations. With `shared`, only those that got a value.
         faults_ended: The time at which all faults ended, in seconds on the simulator's clock.
         servers: The servers of `Service.from_command` by name, for a function that queries them.
     """

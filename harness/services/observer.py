@@ -84,10 +84,16 @@ class Observer(ServiceNode):
     """Calls the functions one after another, and then reports that it is done. Its process starts with the first call."""
 
     def __init__(
-        self, context: Context, current_run: Callable[[], ServiceRun], properties: Sequence[UserProperty]
+        self,
+        context: Context,
+        current_run: Callable[[], ServiceRun],
+        properties: Sequence[UserProperty],
+        *,
+        has_shared: bool,
     ) -> None:
         super().__init__(context, current_run)
         self._properties = properties
+        self._has_shared = has_shared
         self._remaining = deque[tuple[int, UserProperty]]()
         self._on_done: Callable[[], None]
         self._history_length = 0
@@ -130,10 +136,13 @@ class Observer(ServiceNode):
         heal_ns = kernel.phase_ns["heal"]
         period_ns, self._bound_ns = compute_recovery(kernel.phase_ns["quiet"] - heal_ns, kernel.settings)
         self._scale_ns = max(MS, period_ns // QUIET_SCALES)
-        self._operations = kernel.history.build().operations
-        self._encoded_calls = json.dumps([_record(each) for each in self._operations])
+        operations = kernel.history.build().operations
+        shared = self._current_run().shared_by_call
+        # A call that got no value from `shared` never began its action.
+        self._operations = [each for each in operations if not self._has_shared or each.invocation in shared]
+        self._encoded_calls = json.dumps([_record(each, shared.get(each.invocation)) for each in self._operations])
         # The work that the last call has caused needs as much time as any other.
-        idle_ns = max([heal_ns, *(each.completed_ns or 0 for each in self._operations)])
+        idle_ns = max([heal_ns, *(each.completed_ns or 0 for each in operations)])
         self._deadline_ns = idle_ns + self._bound_ns
         self._latest_deadline_ns = idle_ns + WAIT_FACTOR_MAX * self._bound_ns
         if kernel.settings.get(LONG_WAIT):
@@ -272,7 +281,7 @@ class Observer(ServiceNode):
         self.transport.close_all()
 
 
-def _record(operation: Operation) -> RecordedCall:
+def _record(operation: Operation, shared: Any) -> RecordedCall:
     outcome: Any = (operation.outcome or Kind.INFO).value
     return RecordedCall(
         action=operation.action,
@@ -284,4 +293,5 @@ def _record(operation: Operation) -> RecordedCall:
         end=(operation.completed_ns or 0) / SECOND,
         client=machine_of(operation),
         node=operation.node or "",
+        shared=shared,
     )

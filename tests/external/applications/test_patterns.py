@@ -24,6 +24,7 @@ BUGS = {
     "fenced_lock": ("always-violated", r"invoice \d+ was issued twice"),
     "payment": ("always-violated", r"order \d+ was charged [23] times"),
     "outbox": ("eventually-violated", r"order \d+ is stored but has no event"),
+    "refresh_token": ("always-violated", r"the token \S+ was refreshed twice"),
     "stale_cache": ("eventually-violated", r"the cache has \w+ = '\d*', but the database has '\d+'"),
 }
 
