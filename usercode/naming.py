@@ -54,7 +54,8 @@ def _names_of(target: Any) -> Iterator[tuple[ModuleType, str]]:
     if home in sys.modules and _look_up(sys.modules[home], name) is target:
         yield sys.modules[home], name
     # A module moves to the end of `sys.modules` when its import ends, so it comes before those that import from it.
-    for each in sorted([home, *sys.modules], key=lambda each: each == "__main__"):
+    # The main script comes last, also under the name that `multiprocessing` gives it.
+    for each in sorted([home, *sys.modules], key=lambda each: each in {"__main__", "__mp_main__"}):
         if issubclass(type(module := sys.modules.get(each)), ModuleType):
             names = [name for name, value in list(vars(module).items()) if value is target and name.isidentifier()]
             if names and (each == home or is_user_module(each)):
