@@ -13,9 +13,6 @@ from typing import Any, Final, Self
 import pytest
 from rich.console import Console, Group, RenderableType
 
-from ..harness.campaigns.executors import MEMORY_MAX, create_executor
-from ..harness.campaigns.options import Options, choose_seed
-from ..harness.campaigns.store import Store
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.durations import parse_duration
 from ..histories.errors import UpheldError, UsageError, no_such
@@ -24,6 +21,9 @@ from ..histories.sizes import parse_size
 from ..histories.text import as_names, escape_lines
 from ..platforms.terminal import encodable
 from ..usercode.stopping import RunControl
+lazy from ..harness.campaigns.executors import MEMORY_MAX, create_executor
+lazy from ..harness.campaigns.options import Options, choose_seed
+lazy from ..harness.campaigns.store import Store
 
 __tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
 
