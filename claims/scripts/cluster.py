@@ -7,6 +7,7 @@ a plan, which `harness.simulator.driver` runs as they arrive. Every argument is 
 from __future__ import annotations
 
 import os
+import threading
 import weakref
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
 from pathlib import Path
@@ -544,9 +545,14 @@ class SimulatedCluster:
             return save_script(self.plan, self.history, self._found, Store(store_root(store)))
 
     def close(self) -> None:
-        """End the processes of a service, whose run can then still be checked and saved. Other systems have none."""
+        """End the processes of a service, whose run can then still be checked and saved. Other systems have none.
+
+        Under pytest, the process from which they were forked stays for later tests, until the session ends.
+        """
         if self._driver.processes:
-            self._driver.processes.close()
+            # The plugin can end only the fork servers of its own thread.
+            is_in_test = is_tracking() and threading.current_thread() is threading.main_thread()
+            self._driver.processes.close(keeps_server=is_in_test)
 
     def __enter__(self) -> Self:
         return self

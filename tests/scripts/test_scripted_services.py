@@ -28,7 +28,7 @@ def cluster_of(name):
 
 @pytest.fixture(autouse=True)
 def new_processes():
-    """Yield a function that returns the processes that the test has started. None may remain at its end."""
+    """Yield a function that returns the processes that the test has started. Only idle fork servers may remain."""
     close_servers()
     earlier = set(psutil.Process().children(recursive=True))
     seen = set()
@@ -38,6 +38,8 @@ def new_processes():
         return [each for each in seen - earlier if each.is_running()]
 
     yield find
+    find()
+    close_servers()
     assert not find()
 
 

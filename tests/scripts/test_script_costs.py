@@ -1,0 +1,145 @@
+"""The scripts of a service share its fork server under pytest, and pay only for their own steps."""
+
+import cProfile
+import os
+import pstats
+import subprocess
+import sys
+
+import psutil
+import pytest
+
+from upheld import SimulatedCluster
+from upheld.harness.services.host import close_servers
+
+pytestmark = [pytest.mark.slow, pytest.mark.linux("runs simulated services")]
+
+SERVICE = """
+import os
+import random
+import socket
+
+from upheld import Service
+
+def start(_):
+    import greeting
+
+    with socket.create_server(("", 7000)) as server:
+        while True:
+            with server.accept()[0] as connection:
+                connection.sendall(f"{greeting.TEXT} {os.environ.get('WHO')} {random.random()}".encode())
+
+def perform(_, call):
+    with socket.create_connection((call.node, 7000)) as connection:
+        return connection.makefile().read()
+
+SERVICE = Service(start, perform, actions="greet", nodes=1, time_scale=0.5, always=lambda run: bool(run.calls))
+"""
+
+SCRIPT = """
+from upheld import SimulatedCluster
+
+from greeter import SERVICE
+
+with SimulatedCluster(SERVICE) as cluster:
+    print(cluster.call("greet", "x", 1))
+"""
+
+TESTS = """
+import psutil
+import pytest
+
+servers = []
+
+@pytest.mark.parametrize("seed", [1, 2])
+def test_it(simulated_cluster, seed):
+    servers.append({each.pid for each in psutil.Process().children()})
+    simulated_cluster("greeter.py", seed=seed).call("greet", "x", 1)
+
+def test_one_server_is_left():
+    assert not servers[0]
+    assert {each.pid for each in psutil.Process().children()} == servers[1] != set()
+"""
+
+
+@pytest.fixture
+def folder(tmp_path):
+    (tmp_path / "greeter.py").write_text(SERVICE)
+    (tmp_path / "greeting.py").write_text("TEXT = 'hello'")
+    close_servers()
+    yield tmp_path
+    close_servers()
+
+
+def run_script(folder, seed=0):
+    """Return the history and the notes of a script, and the processes that it leaves."""
+    with SimulatedCluster("greeter.py", folder=folder, seed=seed) as cluster:
+        cluster.call("greet", "x", 1)
+        cluster.crash("n1")
+        cluster.finish()
+    return (list(cluster.history), list(cluster.trace)), set(psutil.Process().children())
+
+
+def run_python(folder, *arguments):
+    environment = {**os.environ, "PYTHONSAFEPATH": ""}
+    command = [sys.executable, *arguments]
+    return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+
+
+def test_sharing_changes_no_history(folder):
+    _, first_processes = run_script(folder)
+    shared = [run_script(folder, seed) for seed in (1, 2)]
+    for seed, (run, processes) in enumerate(shared, 1):
+        assert processes == first_processes
+        close_servers()
+        own_run, own_processes = run_script(folder, seed)
+        assert own_processes != processes
+        assert own_run == run
+
+
+def test_a_changed_input_gets_a_new_server(folder, monkeypatch):
+    library = folder / "site-packages"
+    (library / "words-1.dist-info").mkdir(parents=True)
+    (library / "words.py").write_text("TEXT = 'hi'")
+    changes = [
+        (lambda: monkeypatch.setenv("WHO", "ann"), "hello ann"),
+        (lambda: monkeypatch.syspath_prepend(library), "hello ann"),
+        (lambda: monkeypatch.chdir(library), "hello ann"),
+        (lambda: (folder / "greeting.py").write_text("from words import TEXT"), "hi ann"),
+        (lambda: (library / "words.py").write_text("TEXT = 'good day'"), "good day ann"),
+    ]
+    _, earlier = run_script(folder)
+    for change, text in changes:
+        change()
+        (history, _), processes = run_script(folder)
+        assert any(str(event.value).startswith(text) for event in history)
+        assert processes - earlier
+        earlier = processes
+
+
+def test_tests_share_a_server_that_ends_with_the_session(folder):
+    (folder / "test_it.py").write_text(TESTS)
+    code = "import psutil, pytest; pytest.main(['-p', 'no:cacheprovider']); print(psutil.Process().children())"
+    lines = run_python(folder, "-c", code).stdout.splitlines()
+    assert "3 passed" in lines[-2]
+    assert lines[-1] == "[]"
+
+
+def test_a_plain_script_may_import_its_service(folder):
+    (folder / "script.py").write_text(SCRIPT)
+    assert run_python(folder, "script.py").stdout.startswith("hello")
+
+
+def test_a_late_call_does_as_much_work_as_an_early_one(folder):
+    def count_function_calls():
+        with cProfile.Profile() as profile:
+            for number in range(10):
+                cluster.call("greet", "x", number)
+        return pstats.Stats(profile).total_calls
+
+    with SimulatedCluster("greeter.py", folder=folder) as cluster:
+        cluster.call("greet", "x", 0)
+        early = count_function_calls()
+        for number in range(500):
+            cluster.call("greet", "x", number)
+        assert count_function_calls() < 1.05 * early
