@@ -79,7 +79,8 @@ def test_a_replay_waits_for_slower_code_only_until_the_next_step(tmp_path, goes_
     folder = cluster.save(tmp_path)
     file.write_text(file.read_text().replace('"delay", 0.2', '"delay", 30'))
     # This process has already digested the file.
-    assert subprocess.run([sys.executable, "-m", "upheld", "replay", folder], check=False).returncode == status
+    replayed = subprocess.run([sys.executable, "-m", "upheld", "replay", folder], cwd=tmp_path, check=False)
+    assert replayed.returncode == status
 
 
 def test_a_machine_finds_lost_work():
