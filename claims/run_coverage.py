@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
+from math import ceil
 
 import msgspec
 
@@ -12,6 +13,7 @@ from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.executors import Limits
 from ..harness.campaigns.executors.work import HANG_TIMEOUT_S, MEMORY_MAX
 from ..harness.campaigns.features import key_of, select_features
+from ..harness.campaigns.policy import TRIAL_SHARE
 from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, list_unfired, list_unserved
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
@@ -28,6 +30,7 @@ from .claim import Claim, Trials
 from .conformance.suite import needs_requests
 from .registry import Registry
 from .services.coverage import by_relevance, untried_calls, untried_faults
+from .services.steps import list_trial_runs, step_entries
 from .services.substitutions import substitution_entries
 
 
@@ -85,7 +88,8 @@ class RunAccount:
             seeds = self.campaign.seeds[: self.totals.taken]
             calls = untried_calls(group, seeds, self.totals.successes)
             untried = () if tally.failures else (*untried_faults(group, self.totals.fired), *calls)
-            others = [*untried, *by_relevance(others)]
+            steps = () if tally.failures else step_entries(group, tally.features)
+            others = [*steps, *untried, *by_relevance(others)]
         others += substitution_entries(group.system.variant(group.variant))
         return Coverage((*runs, *self._fault_entries(), *self.feature_entries(), *actions, *others))
 
@@ -157,13 +161,17 @@ class RunAccount:
         return f"--faults {','.join(fired) or 'calm'}"
 
     def _rerun_command(self, run: RunId, *, is_for_claim: bool = True) -> str:
-        """Return the command that repeats a run, or "" if there is none. A varied plan needs all the seeds before it."""
+        """Return the command that repeats a run, or "" if there is none. A varied plan, or trials, need the seeds before."""
         if not run.rules.follows_from_seed:
             return ""
         group, seed = self.campaign.group, run.seed
         first = self.campaign.seeds[0] if group.is_guided else seed
         words = list_run_words(self.claim, group, self.registry, is_for_claim=is_for_claim)
-        seeds = ["--seed", str(first), "--runs", str(seed - first + 1)]
+        runs = seed - first + 1
+        if seed in group.trial_seeds[: len(list_trial_runs(group)[1])]:
+            first = group.trial_seeds.start
+            runs = ceil((seed - first + 1) / TRIAL_SHARE)
+        seeds = ["--seed", str(first), "--runs", str(runs)]
         return shell.join([*words, *seeds, *_list_limit_options(self.limits)])
 
 

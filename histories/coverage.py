@@ -35,6 +35,9 @@ SUBSTITUTION: Final = "substitution"
 REWRITTEN_PATH: Final = "rewritten-path"
 """The code of a caveat that names a path of an image which a node got in another form. Only `--details` shows it."""
 
+STEP_SUMMARY: Final = "steps"
+"""The code of a caveat that says which steps of an application got faults. The first screen shows all of these."""
+
 
 class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
     """One part of the input, and how it was treated.

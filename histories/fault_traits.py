@@ -64,6 +64,8 @@ TRAITS: Final[Mapping[str, FaultTraits]] = {
     "clock-drift": FaultTraits(messages="delivered", node="running"),
     "clock-step": FaultTraits(messages="delivered", node="running"),
     "clock-strobe": FaultTraits(messages="delivered", node="running"),
+    "reply-lost": FaultTraits(messages="lost", node="running"),
+    "reply-held": FaultTraits(messages="held", node="running"),
     # The simulator records a permanent crash under this name.
     "forsake": FaultTraits(messages="delivered", node="down"),
     # Only real servers record the remaining kinds.

@@ -10,9 +10,11 @@ from msgspec.structs import replace
 from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, GroupResult
 from ..harness.campaigns.late_work import LATE
+from ..harness.faults.steps import STEP
 from ..histories.coverage import (
     OMITTED_ACTION,
     REWRITTEN_PATH,
+    STEP_SUMMARY,
     SUBSTITUTION,
     UNCHECKED_RESULT,
     Coverage,
@@ -25,6 +27,9 @@ from .text import format_counts, subject
 LINES_MAX: Final = 3
 """Maximum number of exceptions, and of claims with accepted runs, on the first screen."""
 
+OWN_LINES: Final = frozenset({SUBSTITUTION, REWRITTEN_PATH, STEP_SUMMARY})
+"""The codes of the caveats that are not listed with the others."""
+
 
 def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
     """Return what the verdicts do not say: how much was tested, accepted runs, what never occurred, and errors."""
@@ -32,6 +37,7 @@ def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
     missed = {each.name for row in upheld for each in _entries(row, "fault") if each.treatment == "accepted"}
     return [
         *_tested_lines(rows),
+        *_project_lines(upheld, STEP_SUMMARY),
         *_project_lines(rows, SUBSTITUTION),
         *_abbreviate([f"accepted for {row.id}: {text}" for row in upheld if (text := _accepted_runs(row))], "claim"),
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
@@ -125,6 +131,8 @@ def detail_lines(row: ClaimResult) -> list[str]:
     accepted = [each for each in _entries(row, "run") if each.treatment == "accepted"]
     return [
         *(f"accepted {counted(each.count, f'{each.name} run')}; {each.reason}" for each in accepted),
+        *_project_lines([row], STEP_SUMMARY),
+        *(f"  {each.name}: {each.reason}" for each in _entries(row, STEP)),
         *untaken_action_lines([row]),
         *exception_lines([row], names_systems=False),
         *_caveat_lines([row], about_results=True),
@@ -177,12 +185,12 @@ def _caveat_lines(rows: Sequence[ClaimResult], *, about_results: bool = False) -
     return [
         prefix + each.name + (f" ({counted(each.count, 'run')})" if each.count else "")
         for prefix, each in _distinct_entries(rows, "caveat")
-        if (each.code in {UNCHECKED_RESULT, LATE}) == about_results and each.code not in {SUBSTITUTION, REWRITTEN_PATH}
+        if (each.code in {UNCHECKED_RESULT, LATE}) == about_results and each.code not in OWN_LINES
     ]
 
 
 def _project_lines(rows: Sequence[ClaimResult], code: str) -> list[str]:
-    """Return a line for each caveat with this code, which says how a node differs from its container."""
+    """Return a line for each caveat with this code."""
     return [prefix + each.name for prefix, each in _distinct_entries(rows, "caveat") if each.code == code]
 
 

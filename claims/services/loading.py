@@ -33,6 +33,7 @@ from .checker import ServiceChecker
 from .finding import service_names
 from .hints import hints_for
 from .properties import EVIDENCE_RULES
+from .steps import STRUCK
 
 STEPS_MAX: Final = 200_000
 """The step limit for checking one run. It is low, because another run is cheaper than a long search."""
@@ -85,7 +86,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
         statement=_statement(service, properties),
         by=Trials(checker, system=name, workload=WORKLOAD, faults=profile, hints=hints_for(service)),
         antecedent=checker.count_at_risk,
-        features=(*_features_of(checker.workload), *(EVIDENCE_RULES if properties_of(service) else ())),
+        features=(*_features_of(checker.workload), *(EVIDENCE_RULES if properties_of(service) else ()), STRUCK),
         variants=("reference",),
     )
     planner = Planner(

@@ -24,16 +24,13 @@ from .guided_search import UNGUIDED_RUNS, GuidedSearch
 from .late_work import LATE
 from .notes import NoteWait
 from .originals import OriginalsRequest
-from .policy import ROUND_MAX, ROUND_MIN, Policy, Quota
+from .policy import ENDLESS_SEEDS, ROUND_MAX, ROUND_MIN, Policy, Quota, choose_trial_seeds
 from .requirements import CampaignState, Shortfall, find_shortfalls
 from .run_group import RunGroup, RunResult, VerdictSummary
 from .run_ids import RunId
 from .store import Store
 from .tallies import KILLED, KNOWN_FAILURE, RunTotals
 from .violations import Violation
-
-ENDLESS_SEEDS: Final = 2**31 - 1
-"""The number of seeds of a timed campaign."""
 
 EXTENSION_ORDER: Final = ("witness", "runs", "fault", "action", "feature", "notes")
 """The kinds of shortfall that can need more seeds, in the order in which a report lists them."""
@@ -109,7 +106,7 @@ class Campaign(CampaignState):
         """Create a campaign with no results. The campaigns of a system share `notes`, the kinds that were recorded."""
         needed_notes = {each.claim: each.notes for each in group.properties}
         super().__init__(
-            group=replace(group, orders_violations=distinct is not None),
+            group=replace(group, orders_violations=distinct is not None, trial_seeds=choose_trial_seeds(policy, quota)),
             policy=policy,
             quota=quota,
             totals=RunTotals(group.claims),

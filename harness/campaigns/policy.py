@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from fractions import Fraction
 from math import ceil
 from typing import Final, Literal
 
@@ -23,8 +24,14 @@ from ..system import AS_STATED
 from .options import Options
 from .run_group import RunGroup
 
+ENDLESS_SEEDS: Final = 2**31 - 1
+"""The number of seeds of a timed campaign."""
+
 SEEDS_PER_RUN: Final = 4
 """The number of seeds allowed per required run, since some runs are vacuous or undecided."""
+
+TRIAL_SHARE: Final = Fraction(3, 4)
+"""The largest share of the runs that the trials of an application get, so that a pass always has a random search."""
 
 ROUND_MIN: Final = 8
 ROUND_MAX: Final = 64
@@ -176,6 +183,15 @@ def choose_quota(policy: Policy, options: Options, group: RunGroup, *, is_broken
         fault_wait_min=fault_wait_min,
         killed_max=killed_max,
     )
+
+
+def choose_trial_seeds(policy: Policy, quota: Quota) -> range:
+    """Return the seeds that the trials of an application may take. A timed search has no last seed, and no limit."""
+    first = quota.seeds.start
+    if policy.is_timed:
+        return range(first, first + ENDLESS_SEEDS)
+    runs = len(quota.seeds) if policy.counts == "seeds" else quota.runs
+    return range(first, first + int(TRIAL_SHARE * runs))
 
 
 def _list_expected_faults(group: RunGroup) -> tuple[str, ...]:

@@ -52,6 +52,8 @@ def check_probes(group: RunGroup, claims: Sequence[str], seed: int) -> ProbeResu
 
     with group.measurer.checking(check):
         drawn = group.plan(seed, style="")
+        if not failing:
+            group.plan(seed, style="", trial_run=0)  # this lists the steps of an application
     repeated = []
     for plan, refutable in failing:
         adapted = replace(plan, workload=drawn.workload, profile=drawn.profile, python=drawn.python)

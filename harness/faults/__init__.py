@@ -12,7 +12,7 @@ from typing import Final
 from ...histories.errors import UsageError, no_such
 from ...histories.fault_traits import traits_of
 from ..fault_names import split_faults
-from . import after_restart, clocks, disks, links, membership, nodes, partitions, service_partitions
+from . import after_restart, clocks, disks, links, membership, nodes, partitions, service_partitions, steps
 from .kind import FaultKind
 
 __all__ = ["ALL_FAULTS", "FAULTS", "PROFILES", "FaultKind", "drawn_kinds", "kinds_of", "without_passive"]
@@ -32,8 +32,10 @@ FAULTS: Final[Mapping[str, FaultKind]] = {
 }
 """The kinds of fault that apply to any simulated node, by name."""
 
-ALL_FAULTS: Final[Mapping[str, FaultKind]] = {**FAULTS, nodes.RESTART: nodes.RESTART_KIND}
-"""Every kind that a plan may contain. Only a service has `restart`, and no profile includes it."""
+ALL_FAULTS: Final[Mapping[str, FaultKind]] = {
+    kind.name: kind for kind in (*FAULTS.values(), nodes.RESTART_KIND, *steps.KINDS)
+}
+"""Every kind that a plan may contain. Only a service has `restart` and the faults at steps, and no profile does."""
 
 ONLY_FOR_SERVICES: Final = "the fault restart sends SIGTERM, so it needs a `Service` outside a suite, or `upheld live`"
 

@@ -13,6 +13,7 @@ from . import PROFILES
 from .after_restart import AFTER_RESTART
 from .generator import STOPPING
 from .service_partitions import SERVICE_PARTITION
+from .steps import step_of
 
 NETWORK_KINDS: Final = frozenset({*PROFILES["lossy"], *PROFILES["partitions"], SERVICE_PARTITION, AFTER_RESTART})
 """The only kinds of fault that may involve infrastructure."""
@@ -21,6 +22,8 @@ NETWORK_KINDS: Final = frozenset({*PROFILES["lossy"], *PROFILES["partitions"], S
 def may_hit(fault: Fault, infrastructure: Collection[str]) -> bool:
     """Return whether a fault may act on one of these nodes, and not just on its links."""
     if not infrastructure or fault.fault in NETWORK_KINDS:
+        return False
+    if step_of(fault) and not fault.nodes:  # only the other nodes have steps
         return False
     targets = fault.nodes or (fault.on.node if fault.on else "*",)
     return not {"*", LEADER, *infrastructure}.isdisjoint(targets)

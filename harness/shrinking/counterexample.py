@@ -14,6 +14,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from ...checkers.minimal import ddmin
+from ..faults.steps import step_of
 from ..plan import Fault, Occurrence, Plan
 from .edits import with_faults
 from .failure import Call, Failure, Proposals, Span
@@ -65,6 +66,8 @@ def keep_call_at_one_outage(failure: Failure) -> Proposals:
     """
     needed = failure.select_calls("counterexample")
     if not (failure.is_about_property and needed) or failure.plan.size == (1, 1):
+        return
+    if any(map(step_of, failure.plan.faults)):  # a time would say less than the step
         return
     call = needed[0]
     outages = [each for each in list_faults_until(failure) if each.is_outage and each.span.end_ns >= call.span.start_ns]
@@ -146,6 +149,8 @@ def keep_one_trigger(failure: Failure) -> Proposals:
 
 def has_stable_trigger(fault: Fault) -> bool:
     """Return whether the fault's trigger is likely to follow its event when other parts of the plan are removed."""
+    if step_of(fault):
+        return True
     return fault.on is not None and fault.on.k in EARLY_COUNTS and not _is_background(fault.on)
 
 

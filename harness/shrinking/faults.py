@@ -16,6 +16,7 @@ from ...histories.trace import LIFECYCLE, Note
 from ..faults import ALL_FAULTS
 from ..faults.crash_causes import as_plain_crash
 from ..faults.nodes import RESTART
+from ..faults.steps import step_of
 from ..plan import LEADER, Fault, Occurrence, Plan
 from .edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, descend_greedily
@@ -92,7 +93,7 @@ def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str,
         yield {name: getattr(defaults, name) for name in sorted(unused)}
     if fault.fault in SINGLE_KINDS:
         yield {"fault": SINGLE_KINDS[fault.fault], "amount_ns": 0, "count": 0}
-    if fault.undo_after_ns is not None:
+    if fault.undo_after_ns is not None and not step_of(fault):
         yield {"undo_after_ns": None}
     if fault.one_way:
         yield {"one_way": False}

@@ -31,6 +31,7 @@ from .faults import list_started_faults, merge_faults, simplify_faults, trigger_
 from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
 from .smaller import remove_clients, remove_nodes, renumber_clients, shorten_long_gaps
+from .trials import keep_one_trial
 from .windows import find_pivot, keep_window, remove_idle_time
 
 T = TypeVar("T")
@@ -152,6 +153,7 @@ def remove_unprepared_nodes(failure: Failure) -> Proposals:
 
 
 CUTTING_PASSES: Final = (
+    keep_one_trial,
     keep_call_at_one_outage,
     keep_counterexample_and_trigger,
     keep_window,

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from ..faults.nodes import RESTART, TAKING_DOWN
+from ..faults.steps import step_of
 from ..plan import Fault, Occurrence
 from .failure import Failure, Span
 from .faults import list_started_faults
@@ -61,6 +62,9 @@ def list_faults_until(failure: Failure) -> list[StartedFault]:
         planned = failure.plan.faults[at]
         if planned.on is None:
             faults.append(StartedFault(timed, timed))
+            continue
+        if step_of(planned):  # it is armed by its call already
+            faults.append(StartedFault(timed, planned))
             continue
         counted_ns = failure.run.counted_ns[at]
         armed_ns = _find_cause_ns(failure, counted_ns[-1])

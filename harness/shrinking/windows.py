@@ -135,7 +135,7 @@ def close_gaps(failure: Failure, calls: Sequence[Call], faults: Sequence[Started
     ends_with_calls = needs_heal or any(each.is_needed for each in calls)
     gaps.append(Span(min(done_ns if ends_with_calls else free_ns, last_ns), last_ns))
 
-    return map_times(keep_only(failure, calls, faults), _without_gaps(gaps))
+    return map_times(keep_only(failure, calls, faults), without_gaps(gaps))
 
 
 def keep_only(failure: Failure, calls: Sequence[Call], faults: Sequence[StartedFault]) -> Plan:
@@ -152,7 +152,9 @@ def keep_only(failure: Failure, calls: Sequence[Call], faults: Sequence[StartedF
     return replace(truncate_at(plan, failure.at_ns + 1), phases=phases)
 
 
-def _without_gaps(gaps: Sequence[Span]) -> Callable[[int], int]:
+def without_gaps(gaps: Sequence[Span]) -> Callable[[int], int]:
+    """Return the function that moves a time to where it is once these intervals are cut out."""
+
     def move(at_ns: int) -> int:
         return at_ns - sum(min(at_ns, each.end_ns) - each.start_ns for each in gaps if each.start_ns < at_ns)
 

@@ -116,6 +116,6 @@ KINDS: Final[dict[str, Callable[[tuple[Any, ...]], str]]] = {
     **dict.fromkeys(("message", "send"), lambda arguments: message_kind(arguments[1])),
     **dict.fromkeys(("timer", "set_timer", "cancel_timer", "store", "erase"), _name_kind),
     **dict.fromkeys(("sync", "reply_during_sync", "dirty_sync"), lambda _: ""),
-    **dict.fromkeys(("note", "file_change", "early_file_change"), lambda arguments: arguments[0]),
+    **dict.fromkeys(("note", "file_change", "early_file_change", "step"), lambda arguments: arguments[0]),
 }
 """For each event, the function that finds its kind in the arguments of its method."""

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from ...harness.services.debugging import format_time
 from ...harness.services.exchanges import postgres, resp
 from ...harness.services.exchanges.causes import link_causes
+from ...harness.services.exchanges.naming import name_exchanges
 from ...harness.services.exchanges.pairing import LATE_NS, SQLITE, Exchange, read_exchanges
 from ...harness.services.exchanges.transfers import Transfer
 from ...harness.services.sites import Site, read_sites
@@ -50,13 +51,21 @@ def complete_account(events: list[Event], trace: Trace, transfers: Sequence[Tran
     }
     # SIGTERM often ends a process at once, and then one entry is enough.
     distinct = {(trace[site.position].time, site.strand, site.lines): site for site in sites if site.kind in STOPS}
-    stops: dict[float, Site] = {site.position: site for site in distinct.values()}
+    struck = {entry: _find_struck(entry, exchanges, trace) for _, entry in events if entry.step}
+    steps = {exchange: fault.step for fault, exchange in struck.items()}
+    # The entry of a kill at a step has the lines of the thread that made the step.
+    at_steps = {(fault.time_ns, each.site.strand) for fault, each in struck.items() if each and each.site}
+    stops: dict[float, Site] = {site.position: site for key, site in distinct.items() if key[:2] not in at_steps}
     numbers = {each.segment.connection: None for each in transfers if each.segment.connection}
     numbering = dict(zip(numbers, count(1)))
     added: list[Event] = [(each.sent, _describe(each, trace, numbering)) for each in exchanges if each.protocol]
     for site in stops.values():
         stack = Entry(time_ns=trace[site.position].time, kind="stack", machine=site.machine, text=STOPS[site.kind])
         added.append((site.position, replace(stack, lines=site.lines)))
+
+    # SQLite takes no time, so only its position puts a kill after its statement.
+    positions = {fault: each.sent + 0.5 for fault, each in struck.items() if each and each.protocol == SQLITE}
+    events = [(positions.get(entry, position), entry) for position, entry in events]
 
     episodes = _Episodes()
     entries = []
@@ -66,13 +75,27 @@ def complete_account(events: list[Event], trace: Trace, transfers: Sequence[Tran
         elif entry.kind == "stack":
             entries.append(episodes.add_stack(entry, stops[position]))
         elif entry.kind == "exchange":
-            entries.append(episodes.add_exchange(entry, by_start[position]))
+            step = steps.get(by_start[position], "")
+            entries.append(episodes.add_exchange(replace(entry, step=step), by_start[position]))
+        elif entry.step and (hit := struck[entry]) and hit.site:
+            entries.append(replace(entry, lines=hit.site.lines))
         elif entry.kind in {"data", "arrival"} and (exchange := by_transfer.get(position)):
             is_decoded = bool(exchange.protocol)
             entries.append(replace(entry, is_decoded=True) if is_decoded else episodes.add_exchange(entry, exchange))
         else:
             entries.append(entry)
     return cite_lines(mark_tracebacks(entries))
+
+
+def _find_struck(fault: Entry, exchanges: Sequence[Exchange], trace: Trace) -> Exchange | None:
+    """Return the exchange at which a fault at a step began: the last of that name whose reply had begun to arrive."""
+    arrived = [
+        (each.received, each)
+        for each, name in name_exchanges(exchanges)
+        if each.sender == fault.machine and fault.step in name.aliases
+        if each.received is not None and trace[each.received].time <= fault.time_ns
+    ]
+    return max(arrived, key=lambda each: each[0])[1] if arrived else None
 
 
 def _is_application(trace: Trace, transfers: Sequence[Transfer], exchanges: Sequence[Exchange]) -> bool:

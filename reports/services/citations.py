@@ -30,9 +30,10 @@ def cite_lines(entries: Sequence[Entry]) -> list[Entry]:
 
     The innermost line is often in a helper that sends every request. So the line to cite is the outermost one that
     tells a stack from all others, after the innermost one of the same file. It is a library's line if the user's code
-    only started that library.
+    only started that library. For the step of a fault, the outermost line of a thread is better than that of a helper.
     """
     stacks = {entry.lines for entry in entries if entry.lines and not entry.is_setup}
+    struck = {entry.lines for entry in entries if entry.step}
     by_users: dict[Stack, set[Stack]] = defaultdict(set)
     callees: dict[Stack, set[SourceLine]] = defaultdict(set)
     for stack in stacks:
@@ -46,7 +47,7 @@ def cite_lines(entries: Sequence[Entry]) -> list[Entry]:
         if not users or len(by_users[users]) > LIBRARY_STACKS_MAX:
             return stack[:1]
         forks = (line for depth, line in enumerate(users[:-1]) if len(callees[users[depth + 1 :]]) > 1)
-        fork = next(forks, users[0])
+        fork = next(forks, users[-1] if stack in struck and users[-1].function != "<module>" else users[0])
         innermost = next(line for line in users if line.file == fork.file)
         return (fork,) if innermost == fork else (innermost, fork)
 

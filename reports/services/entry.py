@@ -10,7 +10,7 @@ from ...harness.services.debugging import format_time
 from ...harness.services.source_lines import SourceLine
 
 JSON_FIELDS: Final = {"time_ns", "kind", "text", "machine", "to", "connection", "arrived_ns", "losses", "is_marked"}
-OPTIONAL_JSON_FIELDS: Final = ("protocol", "request", "reply", "fate", "caller")
+OPTIONAL_JSON_FIELDS: Final = ("protocol", "request", "reply", "fate", "caller", "step")
 
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True):
@@ -28,6 +28,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         protocol, request, reply: For an exchange, `http`, `resp`, `postgres` or `sqlite`, and its two texts.
         fate: For an exchange, `answered`, `late`, `never-read`, `given-up`, `reset`, `refused` or `unanswered`.
         caller: The client whose call caused it, if that is known.
+        step: For a fault at a step of an application, and for the exchange that it struck, the name of that step.
         lines: The stack, innermost first. Each line has a `file`, `number`, `function`, `is_library` and `text`.
         cited_lines: Those of them that are shown beside the text.
         episode: In an application, the number of the call or the turn of a loop that it belongs to, or 0.
@@ -72,6 +73,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     reply: str = ""
     fate: str = ""
     caller: str = ""
+    step: str = ""
     lines: tuple[SourceLine, ...] = ()
     cited_lines: tuple[SourceLine, ...] = ()
     episode: int = 0

@@ -114,12 +114,14 @@ def draw_operations(
     compares_nodes: bool = False,
     opening: PlannedOpening | None = None,
     requests: Sequence[Request] = (),
+    given: Sequence[PlannedOperation] = (),
 ) -> list[PlannedOperation]:
     """Return the operations and final reads of a run. `stage.intensity` counts steps, each of one or a few calls.
 
     There is a step for each of the `requests`. Without any, half of the steps are close to one of the `moments` or to a
     time that all clients share, so that operations overlap each other and the faults however long the run is. The calls
-    of `opening` are not included, but the final reads cover them, and the steps write other values.
+    of `opening` are not included, but the final reads cover them, and the steps write other values. The `given`
+    calls take the place of all steps.
 
     With `compares_nodes`, the final reads at each node have a new client. An older one may be bound to another node, or
     hide a stale replica by what it remembers.
@@ -133,12 +135,17 @@ def draw_operations(
         return Attempt(call, Kind.INFO, Map(LAST)) if isinstance(workload, CellWorkload) else Attempt(call, Kind.INFO)
 
     offset = opening.last_number if opening else 0
+    if given:
+        offset = FIRST_PROBE_VALUE // 2
     clients = [_Collector(number, stage.clients, rng, answer, offset) for number in range(stage.clients)]
-    if requests:
+    if given:
+        planned = list(given)
+    elif requests:
         planned = _draw_requested_steps(workload, clients, requests)
     else:
         planned = _draw_random_steps(workload, clients, stage, rng, moments)
     attempts = [attempt for client in clients for attempt in client.attempts]
+    attempts += [Attempt(Call(action=each.action, key=each.key, argument=each.argument), Kind.INFO) for each in given]
     if opening:
         attempts += [Attempt(each.call, Kind.INFO) for each in opening.calls]
     planned = [each for each in planned if each.at_ns <= stage.quiet_ns]

@@ -232,6 +232,12 @@ class Probe:
         links = {(note.node, note.facts[1]) for note in sends if note.time >= second_ns}
         return [node for client, node in enumerate(self.targets) if (f"c{client}", node) not in links]
 
+    def with_new_values(self, operations: Sequence[PlannedOperation]) -> Sequence[PlannedOperation]:
+        """Return repeated samples with values or numbers of their own, if the service needs that and can have it."""
+        if self.renews_values:
+            return with_unique_values(operations)
+        return with_numbered_arguments(operations) if self.numbers_calls else operations
+
     @cached_property
     def _serving(self) -> set[str]:
         """The nodes that accepted a write after the start."""
@@ -296,10 +302,7 @@ class Probe:
         self, polls: Sequence[PlannedOperation], timeout_ns: int, is_done: Callable[[Evidence], bool], *faults: Fault
     ) -> PolledRun:
         """Run until `is_done`, and return the run with a plan that repeats it."""
-        if self.renews_values:
-            polls = with_unique_values(polls)
-        elif self.numbers_calls:
-            polls = with_numbered_arguments(polls)
+        polls = self.with_new_values(polls)
         plan = replace(self.plan, operations=tuple(polls), faults=faults, client_timeout_ns=timeout_ns)
         run = run_until(ending_at(plan, polls[-1].at_ns), self.system, is_done)
         return dataclasses.replace(run, plan=ending_at(plan, run.ended_ns))

@@ -71,6 +71,7 @@ class SuitePlanner(Planner):
         moments: Sequence[int] = (),  # noqa: ARG002  # samples have no faults
         requests: Sequence[Request] = (),  # noqa: ARG002
         steps: int = 0,  # noqa: ARG002
+        given: Sequence[PlannedOperation] = (),  # noqa: ARG002
     ) -> list[PlannedOperation]:
         stage = Stage(
             nodes=plan.node_ids,

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from ....impl.node import SECOND
+from ...faults.steps import REPLY_HELD, REPLY_LOST
 from ...plan import Fault
 from ..clock import MILLION
 from ..cluster import Action, Cluster
@@ -84,10 +85,20 @@ def _step(machine: Machine, fault: Fault) -> Undo:
     return lambda: None
 
 
+def _strike_reply(machine: Machine, fault: Fault) -> Undo:
+    hold_reply = machine.incarnation.hold_reply
+    if hold_reply is None:
+        return lambda: None
+    machine.kernel.fire(fault.fault)
+    return hold_reply(fault.fault == REPLY_LOST)
+
+
 ACTIONS: Final[Mapping[str, Action]] = {
     "crash": for_each_target(_crash),
     "crash-loop": _crash_loop,
     "restart": for_each_target(lambda machine, fault: machine.terminate(fault.amount_ns)),
+    REPLY_LOST: for_each_target(_strike_reply),
+    REPLY_HELD: for_each_target(_strike_reply),
     "pause": for_each_target(lambda machine, _: machine.pause()),
     "slow-node": for_each_target(lambda machine, fault: machine.slow_down(fault.amount_ns)),
     "delivery-after-restart": for_each_target(lambda machine, _: machine.deliver_after_restart()),

@@ -1,0 +1,49 @@
+"""The shrinking pass for a plan of trials (`services.plans.trials`), whose calls and faults belong together."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from msgspec.structs import replace
+
+from ...checkers.minimal import ddmin
+from ..faults.steps import step_of
+from ..plan import Plan
+from .edits import map_times
+from .failure import Failure, Proposals, Span
+from .windows import without_gaps
+
+
+def keep_one_trial(failure: Failure) -> Proposals:
+    """Keep the last trial that the counterexample cites, or else remove trials by delta debugging."""
+    plan = failure.plan
+    if len(plan.faults) < 2 or not all(map(step_of, plan.faults)):
+        return
+    starts_ns = [each.armed_ns for each in plan.faults]
+    trials = [Span(*each) for each in zip(starts_ns, [*starts_ns[1:], plan.phases.heal_ns], strict=True)]
+    plan_with = partial(_with_trials, failure, trials)
+    cited_ns = [each.planned.at_ns for each in failure.select_calls("counterexample")]
+    suspects = [trial for trial in trials if any(_contains(trial, at_ns) for at_ns in cited_ns)]
+    if not (suspects and (yield plan_with(suspects[-1:]))):
+        yield from ddmin(trials, plan_with)
+
+
+def _with_trials(failure: Failure, trials: Sequence[Span], kept: Sequence[Span]) -> Plan:
+    """Return the plan without the other trials and their time. Its clients are renumbered."""
+    plan = failure.plan
+    removed = [each for each in trials if each not in kept]
+    operations = [each for each in plan.operations if not any(_contains(trial, each.at_ns) for trial in removed)]
+    if failure.is_about_property and kept:  # a function reads the final state by itself
+        operations = [each for each in operations if each.at_ns < plan.phases.heal_ns]
+    numbers = {client: number for number, client in enumerate(dict.fromkeys(each.client for each in operations))}
+    smaller = replace(
+        plan,
+        operations=tuple(replace(each, client=numbers[each.client]) for each in operations),
+        faults=tuple(fault for fault, trial in zip(plan.faults, trials, strict=True) if trial in kept),
+    )
+    return map_times(smaller, without_gaps(removed))
+
+
+def _contains(trial: Span, at_ns: int) -> bool:
+    return trial.start_ns <= at_ns < trial.end_ns

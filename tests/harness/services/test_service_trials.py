@@ -1,0 +1,194 @@
+"""The plan style `steps`: which trials an application gets, what they find, and what its pass says."""
+
+import json
+import re
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from upheld import Service
+from upheld.claims.services.loading import _build
+from upheld.harness.plan import Interpreter, PlannedOperation, read_plan
+from upheld.harness.services.exchanges.naming import StepName
+from upheld.harness.services.plans import steps
+from upheld.harness.services.plans.measurement import Measurer
+from upheld.harness.services.plans.planner import Planner
+from upheld.harness.services.plans.probing import ServiceTiming
+from upheld.harness.services.plans.steps import Action, Step, StepList
+from upheld.harness.services.plans.trials import TRIALS_PER_RUN, list_trials
+from upheld.harness.simulator.checks import check_plan
+from upheld.harness.styles import STEPS, draw_plan
+from upheld.harness.styles.calibration import Calibration
+from upheld.impl.node import MS, SECOND
+from upheld.services import DEFAULT_FAULTS
+
+FILE = Path(__file__).resolve().parent / "programs" / "tickets.py"
+ALL = ",".join(DEFAULT_FAULTS)
+STORE = Service(lambda _: None, lambda *_: None, actions="get,put", infrastructure="n1", targets="n2,n3", always=bool)
+
+
+def step(action, text, *, is_change=False):
+    return Step(action, text, 1, "n2", "n1", StepName(text, frozenset(text.split()[1:]), is_change, is_change))
+
+
+FOUND = StepList(
+    {
+        name: Action(PlannedOperation(0, 0, name, "x", 1, "n2"), 100 * MS, has_late_steps=False)
+        for name in ("get", "put")
+    },
+    [
+        step("get", "GET user"),
+        step("get", "GET value"),
+        step("put", "GET user"),
+        step("put", "SET value", is_change=True),
+        step("put", "SET log", is_change=True),
+    ],
+)
+
+
+def trials(profile=ALL, **options):
+    runs = list_trials(replace(STORE, **options), FOUND, profile)
+    return [(each.step.label, each.fault, each.rival) for run in runs for each in run]
+
+
+def test_kills_and_lost_replies_after_changes_come_first():
+    assert trials()[:5] == [
+        ("put: SET value", "crash", ""),
+        ("put: SET value", "reply-lost", ""),
+        ("put: SET log", "crash", ""),
+        ("put: SET log", "reply-lost", ""),
+        ("get: GET value", "reply-held", "put"),
+    ]
+
+
+def test_another_action_is_a_rival_only_if_it_changes_the_subject():
+    rivals = {(label, rival) for label, _, rival in trials() if label.startswith("get") and rival}
+    assert rivals == {("get: GET user", "get"), ("get: GET value", "get"), ("get: GET value", "put")}
+
+
+@pytest.mark.parametrize(
+    ("profile", "options", "kinds"),
+    [
+        pytest.param("crash", {}, {"crash"}, id="crash"),
+        pytest.param("reset", {}, {"reply-lost"}, id="reset"),
+        pytest.param("pause", {}, {"reply-held"}, id="pause"),
+        pytest.param("restart,partition,loss", {}, set(), id="others"),
+        pytest.param(ALL, {"never_crash": "n2"}, {"reply-lost", "reply-held"}, id="never_crash"),
+    ],
+)
+def test_an_excluded_fault_is_left_out(profile, options, kinds):
+    assert {fault for _, fault, _ in trials(profile, **options)} == kinds
+
+
+@pytest.fixture
+def draw(monkeypatch):
+    monkeypatch.setattr(Measurer, "timing", lambda *_: ServiceTiming(SECOND, 10 * MS, SECOND))
+    monkeypatch.setattr(Measurer, "steps", lambda *_: FOUND)
+    monkeypatch.setattr(Planner, "_interpreter", lambda *_: Interpreter())
+
+    def draw_run(number, **options):
+        system = _build(replace(STORE, **options), "store", f"{__file__}:STORE")["SYSTEM"]
+        plan = draw_plan(system, seed=9, workload="service", profile=ALL, calibration=Calibration(), trial_run=number)
+        check_plan(plan, system)
+        return plan
+
+    return draw_run
+
+
+def test_the_random_search_follows_the_trials(draw):
+    plans = [draw(number) for number in range(3)]
+    assert [len(each.faults) for each in plans[:2]] == [TRIALS_PER_RUN, len(trials()) - TRIALS_PER_RUN]
+    assert [each.style == STEPS for each in plans] == [True, True, False]
+
+
+def test_a_call_shares_its_key_only_with_its_rival(draw):
+    plan = draw(0)
+    for number, fault in enumerate(plan.faults, 1):
+        calls = [(each.at_ns, each.node, each.is_rival) for each in plan.operations if each.key == f"k{number}"]
+        rivals = [(fault.armed_ns, "n3", True)] if fault.fault == "reply-held" else []
+        assert calls == [(fault.armed_ns, "n2", False), *rivals]
+    assert len({each.argument for each in plan.operations}) == len(plan.operations)
+
+
+def test_a_model_gets_unique_values_and_final_reads_of_the_written_keys(draw):
+    plan = draw(0, model="kv")
+    writes = [each for each in plan.operations if each.action == "put"]
+    final = [each for each in plan.operations if each.at_ns >= plan.phases.final_ns and each.action == "get"]
+    assert len({each.argument for each in writes}) == len(writes)
+    assert {each.key for each in writes if not each.probe} <= {each.key for each in final}
+
+
+@pytest.fixture
+def run(upheld):
+    return lambda name, *options: upheld("run", f"{FILE}:{name}", "--executor", "inline", *options)
+
+
+def words(text):
+    return " ".join(text.split())
+
+
+def place(marker):
+    lines = FILE.read_text().splitlines()
+    return next(number for number, line in enumerate(lines, 1) if line.endswith(f"# {marker}"))
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+@pytest.mark.parametrize(
+    ("name", "fault", "calls"),
+    [
+        ("RETRY", "the reply to POST /charge-?/add/? is lost", 1),
+        ("RACE", "the reply to GET /seat-? is held up", 2),
+        ("KILL", "a kill right after POST /receipt-?/set/?", 1),
+    ],
+)
+def test_a_bug_is_shrunk_to_its_trial_and_replays(run, upheld, name, fault, calls):
+    result = run(name, "--runs", "4", "--seed", "1000")
+    assert result.status == 1
+    assert f"{place(name.lower())} fault: {fault}" in words(result.out)
+    [path] = Path("runs").glob("tickets-*/reference-*/plan.json")
+    assert read_plan(path).size == (calls, 1)
+    replayed = upheld("replay", path)
+    assert (replayed.status, fault in words(replayed.out)) == (1, True)
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+def test_a_model_refutes_a_kill_between_two_commits(run):
+    result = run("SPLIT_COUNTER", "--runs", "2")
+    assert result.status == 1
+    assert re.search(r"COMMIT -> ok .* fault: a kill right after (COMMIT of )?INSERT amounts", words(result.out))
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+def test_a_pass_adds_up_the_steps_over_workers_and_a_resume(upheld):
+    command = ["run", f"{FILE}:CORRECT", "--runs", "4", "--keep-going", "--results", "results.jsonl", "--accept", "all"]
+    first = upheld(*command, "-j", "2")
+    assert first.status == 0
+    assert "6 steps: a kill at 5 of 5, a lost reply at 5 of 5, a rival call at 5 of 5" in words(first.out)
+
+    whole = Path("results.jsonl").read_text()
+    Path("results.jsonl").write_text("".join(whole.splitlines(keepends=True)[:2]))
+    [claim] = json.loads(upheld(*command, "--executor", "inline", "--json").out)["claims"]
+    assert Path("results.jsonl").read_text() == whole
+    found = {each["name"]: each for each in claim["coverage"]["entries"] if each["kind"] == "step"}
+    assert {each["treatment"] for each in found.values()} == {"checked"}
+    assert "call: GET /due -> data" in found  # a poll counts only when it finds the call's work
+    assert f"tickets.py:{place('retry')}" in found["call: POST /charge-?/claim/?"]["reason"]
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+@pytest.mark.parametrize(
+    ("steps_max", "line"),
+    [
+        (steps.STEPS_MAX, "a rival call at 0 of 5; raise --runs for the rest no fault reached call: POST /seat-?"),
+        (3, "only the random search ran: the calls have 6 steps, and the limit is 3"),
+    ],
+)
+def test_a_pass_says_what_was_left_untried(run, monkeypatch, steps_max, line):
+    monkeypatch.setattr(steps, "STEPS_MAX", steps_max)
+    result = run("CORRECT", "--runs", "1")
+    assert (result.status, line in words(result.out)) == (0, True)

@@ -1,0 +1,139 @@
+"""The names of an application's steps, as a connection's bytes give them during a run."""
+
+import pytest
+from test_exchange_decoders import LOGIN, READY, packet, values
+
+from upheld.harness.services.exchanges.following import Follower
+from upheld.harness.services.exchanges.messages import Message
+from upheld.harness.services.exchanges.naming import StepNamer
+
+
+def name(protocol, *requests, reply="OK"):
+    return StepNamer(protocol).name([Message(0, each) for each in requests], [Message(0, reply)] * len(requests))
+
+
+@pytest.mark.parametrize(
+    ("protocol", "request_", "text", "subjects"),
+    [
+        ("http", "POST /v1/orders/17?retry=1 {}", "POST /v1/orders/?", {"/v1/orders"}),
+        ("http", "GET /order-7", "GET /order-?", {"/order"}),
+        ("http", "GET /carts/1b4e28ba-2fa1-abcd-883f-0016d3cca427", "GET /carts/?", {"/carts"}),
+        ("http", "GET /sessions/xQ_vTr-Zb9LmNoPqRsTuVw-aa", "GET /sessions/?", {"/sessions"}),
+        ("resp", "set session:k3 'a b'", "SET session:?", {"session:?"}),
+        ("resp", "EVAL 'return redis.call('GET', KEYS[1])' 1 lock:7 a", "EVAL lock:?", {"lock:?"}),
+        ("resp", "EVALSHA 9f0a 1 lock:8 b", "EVAL lock:?", {"lock:?"}),
+        ("resp", "EVALSHA 9f0a 0 b", "EVAL", {""}),
+        ("postgres", 'SELECT "a"."id" FROM "a" JOIN b ON x FOR UPDATE SKIP LOCKED', "SELECT a", {"a", "b"}),
+        ("postgres", "INSERT INTO t VALUES ('a; from b') ON CONFLICT (id) DO UPDATE SET n = 1", "INSERT t", {"t"}),
+        ("postgres", "/* from x */ SELECT defer_job(3)", "SELECT defer_job()", {"defer_job()"}),
+    ],
+)
+def test_a_name_has_the_verb_and_the_subject_without_values(protocol, request_, text, subjects):
+    step = name(protocol, request_)
+    assert (step.text, step.subjects) == (text, subjects)
+
+
+@pytest.mark.parametrize("statement", ["BEGIN", "SET x = 1", "SELECT 1", "SAVEPOINT a", "ROLLBACK", "COMMIT"])
+def test_a_statement_that_only_prepares_is_no_step(statement):
+    assert name("postgres", statement) is None
+
+
+@pytest.mark.parametrize(
+    ("statement", "is_change"),
+    [
+        ("SELECT a FROM t", False),
+        ("SELECT f()", True),
+        ("SELECT * FROM fetch_job(1)", True),
+        ("WITH a AS (DELETE FROM t RETURNING *) SELECT * FROM a", True),
+    ],
+)
+def test_a_function_may_change_data(statement, is_change):
+    assert name("postgres", statement).is_change == is_change
+
+
+def test_a_pipeline_is_one_step():
+    assert name("resp", "MULTI", "SET a 1", "SET a 2", "LPUSH b 1", "EXEC").text == "SET a; LPUSH b; EXEC"
+
+
+def test_an_unknown_script_is_no_step():
+    assert name("resp", "EVALSHA 9f0a 0", reply="NOSCRIPT No matching script") is None
+
+
+@pytest.mark.parametrize(("reply", "count"), [("nil", 1), ("[]", 1), ("[jobs 7]", 2)])
+def test_a_poll_that_finds_work_has_a_second_name(reply, count):
+    assert name("resp", "BLPOP jobs 1", reply=reply).aliases == ("BLPOP jobs", "BLPOP jobs -> data")[:count]
+
+
+def test_the_schema_is_not_part_of_the_first_transaction_of_sqlite():
+    namer = StepNamer("sqlite")
+    for statement in ("CREATE TABLE t (a)", "INSERT INTO t VALUES (1)", "COMMIT"):
+        step = namer.name([Message(0, statement)], [Message(0, "ok")])
+    assert step.text == "COMMIT of INSERT t"
+
+
+def follow(turns, size):
+    """Return the steps of a conversation whose replies arrive in pieces of this size."""
+    follower = Follower()
+    steps = []
+    for *writes, reply in turns:
+        for data in writes:
+            follower.on_written(data)
+        for start in range(0, len(reply), size):
+            steps += follower.on_received(reply[start : start + size])
+    return steps
+
+
+def query(text, tag):
+    return packet(b"Q", text + b"\0"), packet(b"C", tag + b"\0") + READY
+
+
+EXECUTE = packet(b"B", b"\0s\0\0\0" + values(b"5") + b"\0\0") + packet(b"E", b"\0\0\0\0\0") + packet(b"S")
+NOTICE = packet(b"N", b"SWARNING\0\0")
+each_size = pytest.mark.parametrize("size", [1, 7, 1000])
+
+
+@each_size
+def test_postgres_is_followed_through_transactions_and_prepared_statements(size):
+    turns = [
+        (LOGIN[:8], b"N"),
+        (LOGIN[8:], packet(b"R", b"\0\0\0\0") + READY),
+        (packet(b"P", b"s\0UPDATE accounts SET total = $1\0\0\0") + packet(b"S"), packet(b"1") + READY),
+        query(b"BEGIN", b"BEGIN"),
+        query(b"SELECT total FROM accounts", b"SELECT 0"),
+        query(b"COMMIT", b"COMMIT"),
+        query(b"BEGIN", b"BEGIN"),
+        (EXECUTE, NOTICE + packet(b"C", b"UPDATE 1\0") + READY),
+        query(b"COMMIT", b"COMMIT"),
+        query(b"BEGIN; DELETE FROM jobs", b"DELETE 0"),
+        query(b"COMMIT", b"COMMIT"),
+        (EXECUTE, packet(b"C", b"UPDATE 1\0") + READY),
+    ]
+    assert [(each.text, each.is_visible) for each in follow(turns, size)] == [
+        ("SELECT accounts", False),
+        ("UPDATE accounts", False),
+        ("COMMIT of UPDATE accounts", True),
+        ("DELETE jobs", False),
+        ("COMMIT", True),  # a poller's, which changed nothing
+        ("UPDATE accounts", True),
+    ]
+
+
+@each_size
+def test_a_body_that_comes_after_its_header_is_no_further_step(size):
+    post = (
+        b"POST /a HTTP/1.1\r\nContent-Length: 3\r\n\r\n",
+        b"[5]",
+        b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok",
+    )
+    get = (b"GET /b HTTP/1.1\r\n\r\n", b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n")
+    assert [each.text for each in follow([post, get, post], size)] == ["POST /a", "GET /b", "POST /a"]
+
+
+@each_size
+def test_requests_in_flight_get_their_own_replies(size):
+    turns = [(b"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", b"*2\r\n$3\r\nGET\r\n$1\r\nb\r\n", b">1\r\n+push\r\n_\r\n$1\r\nx\r\n")]
+    assert [(each.text, each.has_data) for each in follow(turns, size)] == [("GET a", False), ("GET b", True)]
+
+
+def test_an_unknown_protocol_has_no_steps():
+    assert follow([(b"AMQP\0\0\x09\x01 and more", b"\1\0\0")] * 2, 1000) == []
