@@ -19,41 +19,41 @@ fn mapping(size: usize, layout: Layout) -> Option<usize> {
 // SAFETY: a block's layout determines its allocator. A new mapping is zeroed, page-aligned and overlaps nothing.
 unsafe impl GlobalAlloc for HugePages {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        mapping(layout.size(), layout).map_or_else(|| System.alloc(layout), |size| mapped(size))
+        mapping(layout.size(), layout).map_or_else(|| unsafe { System.alloc(layout) }, mapped)
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        mapping(layout.size(), layout).map_or_else(|| System.alloc_zeroed(layout), |size| mapped(size))
+        mapping(layout.size(), layout).map_or_else(|| unsafe { System.alloc_zeroed(layout) }, mapped)
     }
 
     unsafe fn realloc(&self, begin: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         match (mapping(layout.size(), layout), mapping(size, layout)) {
-            (None, None) => System.realloc(begin, layout, size),
-            (Some(old), Some(new)) => or_null(libc::mremap(begin.cast(), old, new, libc::MREMAP_MAYMOVE)),
-            _ => {
+            (None, None) => unsafe { System.realloc(begin, layout, size) },
+            (Some(old), Some(new)) => or_null(unsafe { libc::mremap(begin.cast(), old, new, libc::MREMAP_MAYMOVE) }),
+            _ => unsafe {
                 let moved = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
                 if !moved.is_null() {
                     copy_nonoverlapping(begin, moved, size.min(layout.size()));
                     self.dealloc(begin, layout);
                 }
                 moved
-            }
+            },
         }
     }
 
     unsafe fn dealloc(&self, begin: *mut u8, layout: Layout) {
         match mapping(layout.size(), layout) {
-            Some(size) => _ = libc::munmap(begin.cast(), size),
-            None => System.dealloc(begin, layout),
+            Some(size) => _ = unsafe { libc::munmap(begin.cast(), size) },
+            None => unsafe { System.dealloc(begin, layout) },
         }
     }
 }
 
-unsafe fn mapped(size: usize) -> *mut u8 {
+fn mapped(size: usize) -> *mut u8 {
     let (access, kind) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
-    let begin = or_null(libc::mmap(null_mut(), size, access, kind, -1, 0));
+    let begin = or_null(unsafe { libc::mmap(null_mut(), size, access, kind, -1, 0) });
     if !begin.is_null() {
-        libc::madvise(begin.cast(), size, libc::MADV_HUGEPAGE);
+        unsafe { libc::madvise(begin.cast(), size, libc::MADV_HUGEPAGE) };
     }
     begin
 }

@@ -30,7 +30,7 @@ def missing_core_hint(signatures: SignatureTable) -> str:
     """Return the text to append to an undecided verdict of the Python fallback, or "" if no beam search applies."""
     if _small_sums(signatures) is None and not 0 < cells_capacity(signatures.model) <= CAPACITY_MAX:
         return ""
-    install = "install upheld with Rust (cargo) on the PATH, and leave UPHELD_ENGINE unset"
+    install = "install upheld with Rust 1.100 or later (cargo) on the PATH, and leave UPHELD_ENGINE unset"
     return f". The Rust core's beam search may decide this history: {install if native.core is None else 'use the native engine'}"
 
 

@@ -6,6 +6,7 @@
 //! The modules above the scheduler (`clock`, `files`, `locks`, `random`, `threads`) interpose the libc functions that
 //! block or are nondeterministic. Each replacement has the signature and safety requirements of its original.
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
+#![allow(unsafe_op_in_unsafe_fn, reason = "nearly every line calls C or follows a pointer of the program")]
 
 #[macro_use]
 mod libc;
@@ -20,5 +21,5 @@ mod threads;
 mod time;
 
 #[used]
-#[link_section = ".init_array"]
+#[unsafe(link_section = ".init_array")]
 static INITIALIZE: unsafe extern "C" fn() = threads::initialize;

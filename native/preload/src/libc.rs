@@ -29,7 +29,7 @@ pub struct PollFd {
     pub revents: i16,
 }
 
-extern "C" {
+unsafe extern "C" {
     fn dlsym(library: isize, name: *const c_char) -> Pointer;
     fn dlvsym(library: isize, name: *const c_char, version: *const c_char) -> Pointer;
     fn __errno_location() -> *mut i32;

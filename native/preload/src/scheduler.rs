@@ -62,7 +62,8 @@ pub fn has_turn() -> bool {
 /// Inside its own body, a function's name refers to the original.
 macro_rules! replace {
     ($(fn $name:ident($($argument:ident: $kind:ty),*) -> $result:ty $body:block)*) => {$(
-        #[no_mangle]
+        #[unsafe(no_mangle)]
+        #[allow(invalid_runtime_symbol_definitions, reason = "`read` must let pthread_cancel unwind")]
         pub unsafe extern "C-unwind" fn $name($($argument: $kind),*) -> $result {
             let $name = original!($name($($kind),*) -> $result);
             if $crate::scheduler::has_turn() $body else { $name($($argument),*) }

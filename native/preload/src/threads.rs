@@ -65,7 +65,7 @@ unsafe fn await_exiting_threads() {
     }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn pthread_create(
     id: *mut usize,
     attributes: Pointer,

@@ -122,10 +122,11 @@ impl Model for Cells {
         if optional {
             successors.push(state);
         }
-        if let Some((next, actual)) = self.apply(state, kind) {
-            if (result == ANY || result == actual) && !(optional && next == state) {
-                successors.push(next);
-            }
+        if let Some((next, actual)) = self.apply(state, kind)
+            && (result == ANY || result == actual)
+            && !(optional && next == state)
+        {
+            successors.push(next);
         }
         Ok(())
     }

@@ -238,14 +238,14 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
                 return Ok(Advance::OutOfSteps);
             }
             self.steps += 1;
-            if self.steps % POLL_INTERVAL_STEPS == 0 {
+            if self.steps.is_multiple_of(POLL_INTERVAL_STEPS) {
                 (self.poll)()?;
             }
             self.window.seek(at.level);
             self.apply_pure_operations(&mut at)?;
             let due_slot = self.window.slot[at.level] as usize;
             let must_choose = !at.done.has(due_slot);
-            if (must_choose || at.level % MEMO_INTERVAL == 0) && self.check_visited(&at) {
+            if (must_choose || at.level.is_multiple_of(MEMO_INTERVAL)) && self.check_visited(&at) {
                 return Ok(Advance::SeenBefore);
             }
             if must_choose {
@@ -306,14 +306,13 @@ impl<'a, B: Bits, M: Model> Search<'a, B, M> {
     fn choose_completed(&mut self, frame: &mut Frame<B>) -> Result<Option<Configuration<B>>, M::Error> {
         while let Some(rank) = self.window.open(frame.candidate) {
             let signature = self.window.signature[rank as usize];
-            if self.is_eligible(&frame.at, rank, frame.candidate) {
-                if let Some(state) = self.next_state(frame, signature)? {
-                    let last = self.push_trail(frame.at.last, self.window.operation[rank as usize], state);
-                    let mut successor =
-                        Configuration { state, state_before_pending: NOTHING, last, ..frame.at.clone() };
-                    successor.done.insert(self.window.slot[rank as usize] as usize);
-                    return Ok(Some(successor));
-                }
+            if self.is_eligible(&frame.at, rank, frame.candidate)
+                && let Some(state) = self.next_state(frame, signature)?
+            {
+                let last = self.push_trail(frame.at.last, self.window.operation[rank as usize], state);
+                let mut successor = Configuration { state, state_before_pending: NOTHING, last, ..frame.at.clone() };
+                successor.done.insert(self.window.slot[rank as usize] as usize);
+                return Ok(Some(successor));
             }
             frame.candidate += 1;
             frame.outcome = 0;

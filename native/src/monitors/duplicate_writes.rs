@@ -130,7 +130,7 @@ impl<'a> Writers<'a> {
             .take_while(|&at| ended[at] >= since)
             .map(|at| writers[at]);
         let recent = recent.filter(|&writer| operations.ended[writer as usize] >= since);
-        let start = Some(0).filter(|_| value == NULL && since == 0);
+        let start = (value == NULL && since == 0).then_some(0);
         let pending = group(&self.pending, value).iter().copied().take_while(is_invoked_in_time);
         let others = |&writer: &u32| writer as usize != each;
         let completed_writers = recent.filter(others).map(|writer| writer + 1).chain(start);

@@ -11,7 +11,7 @@ pub enum Event {
 /// Returns the event at each position, starting with position 1. O(operations).
 pub fn events(operations: &Operations) -> impl Iterator<Item = Event> + '_ {
     let mut ends = vec![NEVER; operations.latest() as usize + 1];
-    for (each, &ended) in (0..).zip(&operations.ended).filter(|(_, &ended)| ended != NEVER) {
+    for (each, &ended) in (0..).zip(&operations.ended).filter(|&(_, &ended)| ended != NEVER) {
         ends[ended as usize] = each;
     }
     let mut next = 0;

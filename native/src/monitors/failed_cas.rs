@@ -160,7 +160,7 @@ impl<'a> Gaps<'a> {
     fn last_with_same_value(&self, since: u32) -> Option<u32> {
         let gap = self.change[since as usize] - 1;
         let next = self.order.get(gap as usize);
-        Some(gap).filter(|_| next.is_none_or(|&next| observed_value(self.operations, next as usize).is_none()))
+        next.is_none_or(|&next| observed_value(self.operations, next as usize).is_none()).then_some(gap)
     }
 
     /// Returns the first gap, starting at `from`, in which the register does not hold `value`.

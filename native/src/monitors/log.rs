@@ -179,6 +179,6 @@ fn entry_offset(operations: &Operations, each: usize) -> Option<u32> {
     match operations.kind[each] {
         _ if operations.is_pending(each) => None,
         APPEND => Some(result),
-        _ => Some(first).filter(|_| result != NULL),
+        _ => (result != NULL).then_some(first),
     }
 }

@@ -49,7 +49,7 @@ pub fn written_value(operations: &Operations, each: usize) -> Option<u32> {
 /// Returns the value that an operation found in the register, or None if that is unknown.
 pub fn observed_value(operations: &Operations, each: usize) -> Option<u32> {
     match operations.kind[each] {
-        CAS => Some(operations.first[each]).filter(|_| operations.result[each] != 0),
+        CAS => (operations.result[each] != 0).then_some(operations.first[each]),
         READ | SWAP if !operations.is_pending(each) => Some(operations.result[each]),
         _ => None,
     }

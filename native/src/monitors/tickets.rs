@@ -51,7 +51,7 @@ pub fn decide(operations: &Operations) -> Decision {
     completed().for_each(|each| rank[each] = 2 * operations.result[each]);
     (0..)
         .zip(&taker)
-        .filter(|(_, &each)| each != NEVER)
+        .filter(|&(_, &each)| each != NEVER)
         .for_each(|(ticket, &each)| rank[each as usize] = 2 * ticket + 1);
     match order_by_rank(operations, &rank, 2 * needed + 2) {
         Ok(order) => Decision::Order(order),

@@ -141,7 +141,7 @@ impl<'a> UniqueWrites<'a> {
     /// Returns an operation's level: a value's writer comes before its readers. None if it took no effect.
     fn level_of(&self, each: u32, rank: &[u32]) -> Option<usize> {
         if let Some(value) = written_value(self.operations, each as usize) {
-            return Some(2 * rank[value as usize] as usize).filter(|_| self.evidence[value as usize] != NEVER);
+            return (self.evidence[value as usize] != NEVER).then_some(2 * rank[value as usize] as usize);
         }
         let seen =
             observed_value(self.operations, each as usize).filter(|_| !self.operations.is_pending(each as usize));

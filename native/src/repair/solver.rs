@@ -180,7 +180,7 @@ impl<O: Object> Solver<O> {
             .any(|constraint| self.candidate.position(constraint.1) < self.candidate.position(constraint.2));
         if is_satisfied || [CHEAP_CONFLICTS_MAX, NEAR_CONFLICTS_MAX].contains(&self.conflicts) {
             self.precedences.retract(0);
-        } else if self.conflicts % RESTART_CONFLICTS == 0 {
+        } else if self.conflicts.is_multiple_of(RESTART_CONFLICTS) {
             self.precedences.retract(1);
         }
         self.unchecked.push(self.learned_clauses.len());

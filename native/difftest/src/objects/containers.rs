@@ -56,7 +56,7 @@ impl Object for Container {
     }
 
     fn draw(&self, rng: &mut Rng, state: &Vec<u32>, fresh: u32) -> Call {
-        let looks = if fresh % 3 == 0 { 40 } else { 10 };
+        let looks = if fresh.is_multiple_of(3) { 40 } else { 10 };
         let kind = if rng.chance(if state.len() < 2 { 60 } else { 40 }) {
             ADD
         } else if rng.chance(looks) {

@@ -44,7 +44,7 @@ impl Beam<'_> {
                 let stuck = Some(deadlines[self.backtracking.furthest].1);
                 return Ok(BeamResult { moves: vec![], steps: self.backtracking.steps(), stuck });
             }
-            if self.passed % gap == 0 {
+            if self.passed.is_multiple_of(gap) {
                 self.checkpoint();
             }
             self.candidates = self.advance_to(deadlines[self.passed].0, poll)?;

@@ -84,7 +84,7 @@ impl Beam<'_> {
             if self.backtracking.is_out_of_steps() {
                 return Ok(BeamResult { moves: vec![], steps: self.backtracking.steps(), stuck });
             }
-            if self.depth % gap == 0 {
+            if self.depth.is_multiple_of(gap) {
                 self.backtracking.checkpoint(Checkpoint {
                     depth: self.depth,
                     candidates: self.candidates.clone(),

@@ -22,7 +22,7 @@ impl EarliestEnd {
         let mut at = self.0.len() - 1 - first as usize;
         while at < self.0.len() {
             self.0[at] = self.0[at].min(last);
-            at += at & at.wrapping_neg();
+            at += at.isolate_lowest_one();
         }
     }
 

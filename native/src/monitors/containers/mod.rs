@@ -114,7 +114,7 @@ fn assign_pending_takes(discipline: &Discipline, contents: &mut Contents) -> Res
     let in_time = deadlines_left
         .iter()
         .zip(&contents.pending_takes)
-        .take_while(|(&(deadline, _), &each)| begins(each) <= deadline)
+        .take_while(|&(&(deadline, _), &each)| begins(each) <= deadline)
         .count();
     if in_time < deadlines_left.len() {
         let late = &deadlines_left[..=in_time];
