@@ -224,7 +224,7 @@ def test_the_digest_of_a_program_leaves_out_its_interpreter(tmp_path):
 @pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")
 def test_the_digest_of_a_go_program_covers_its_other_packages(tmp_path):
     (tmp_path / "store").mkdir()
-    (tmp_path / "go.mod").write_text("module example\n\ngo 1.24\n")
+    (tmp_path / "go.mod").write_text("module example\n\ngo 1.27\n")
     (tmp_path / "main.go").write_text('package main\n\nimport _ "example/store"\nimport _ "upheld/sim"\n')
 
     def digest(text):

@@ -125,6 +125,12 @@ def test_stacks_of_goroutines_are_parsed():
     assert [(frame.name, frame.line) for frame in goroutine.stack] == [("Mutex.Lock", 46), ("Store.put", 7)]
 
 
+def test_a_generic_method_of_a_generic_type_is_named_in_a_goroutine_with_labels():
+    text = "goroutine 7 [chan send] {role: leader}:\nkv.(*Store[...]).Put[...](0x1)\n\tkv/a.go:7 +0x2\n"
+    (goroutine,) = parse_goroutines(text)
+    assert (goroutine.state, goroutine.stack[0].name) == ("chan send", "Store.Put")
+
+
 def test_wait_begins_at_the_first_sample_at_its_place():
     waits = Waits(period=1)
     for now_ns, stacks in enumerate((STACKS, STACKS.replace("a.go:7", "a.go:8"), STACKS, STACKS)):

@@ -1,6 +1,6 @@
 module hashicorp-raft
 
-go 1.24
+go 1.27
 
 require github.com/hashicorp/raft v1.7.3
 

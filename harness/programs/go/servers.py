@@ -178,5 +178,5 @@ def _read_system_calls(settings: Mapping[str, str]) -> dict[int, str]:
     try:
         text = (folder / f"zsysnum_linux_{settings['GOARCH']}.go").read_text(encoding="utf-8")
     except OSError as error:
-        raise UsageError(f"cannot read {error.filename}; install a complete Go toolchain, 1.24 or later") from error
+        raise UsageError(f"cannot read {error.filename}; install a complete Go toolchain") from error
     return {int(number): name.lower() for name, number in re.findall(r"SYS_(\w+) *= (\d+)", text)}

@@ -7,6 +7,7 @@
 package runtime
 
 import (
+	"internal/runtime/syscall/linux"
 	"internal/stringslite"
 	"unsafe"
 )
@@ -82,7 +83,7 @@ func upheldAsk(number uintptr, arguments *upheldArguments) uintptr {
 		request.number = upheldRequestContinue
 		switch v := &reply.values; reply.kind {
 		case upheldReplyExecute:
-			request.arguments[0], _, request.arguments[1] = upheldRealSyscall(v[0], v[1], v[2], v[3], v[4], v[5], v[6])
+			request.arguments[0], _, request.arguments[1] = linux.Syscall6(v[0], v[1], v[2], v[3], v[4], v[5], v[6])
 		case upheldReplyStacks:
 			request.arguments[0] = upheldWriteStacks(v[0] != 0)
 		case upheldReplySignal:

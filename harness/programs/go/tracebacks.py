@@ -52,7 +52,7 @@ class Frame(NamedTuple):
     def name(self) -> str:
         """The name of the function, or of the one that contains it, such as `Raft.Start`."""
         name = self.function.rpartition("/")[2].partition(".")[2]
-        return re.sub(r"[(*)]|\[.*\]|(\.(func|gowrap|deferwrap)?\d+|-range\d+|-fm).*", "", name)
+        return re.sub(r"[(*)]|\[.*?\]|(\.(func|gowrap|deferwrap)?\d+|-range\d+|-fm).*", "", name)
 
 
 Stack: TypeAlias = tuple[Frame, ...]

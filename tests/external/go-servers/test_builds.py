@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from upheld import UsageError
-from upheld.harness.programs.go import overlay, servers
+from upheld.harness.programs.go import build, overlay, servers
 from upheld.harness.programs.go.package import GoPackage
 
 pytestmark = [pytest.mark.long, pytest.mark.linux("builds for the simulator")]
@@ -18,7 +18,7 @@ def package(tmp_path, monkeypatch):
     monkeypatch.setattr(servers, "_cache_folder", lambda: tmp_path / "cache")
     folder = tmp_path / "server"
     (folder / "lib").mkdir(parents=True)
-    (folder / "go.mod").write_text("module server\n\ngo 1.24\n")
+    (folder / "go.mod").write_text("module server\n\ngo 1.27\n")
     (folder / "main.go").write_text(
         'package main\nimport ("os"; "server/lib")\nfunc main() { os.Exit(lib.Status()) }\n'
     )
@@ -66,6 +66,12 @@ def test_a_toolchain_that_a_patch_does_not_fit_is_refused(package, monkeypatch):
     patches = (*overlay.SERVER.patches, overlay.Patch("runtime/proc.go", "func absent() {", ""))
     monkeypatch.setattr(servers, "SERVER", overlay.SERVER._replace(patches=patches))
     with pytest.raises(UsageError, match=r"cannot patch the runtime of go1.*proc.go differs"):
+        servers.build_server(package)
+
+
+def test_an_older_toolchain_is_refused(package, monkeypatch):
+    monkeypatch.setattr(build, "GO_RELEASE", 999)
+    with pytest.raises(UsageError, match=r"needs Go 1\.999 or later, but found go1\.\d+.*; upgrade Go"):
         servers.build_server(package)
 
 

@@ -29,8 +29,6 @@ MODULES = sorted(
     for path in (ROOT / folder).rglob("go.mod")
     if "require" not in path.read_text()
 )
-FLAGS = {"tests/harness/programs/nodes/racy": ["-stdversion=false"]}
-"""This module declares Go 1.22, but calls atomic functions of Go 1.23."""
 
 Vet = Callable[..., subprocess.CompletedProcess[str]]
 
@@ -75,7 +73,7 @@ def test_the_runtime_for_macos(vet: Vet, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("module", MODULES)
 def test_a_module_without_dependencies(vet: Vet, module: str) -> None:
-    done = vet(ROOT / module, *FLAGS.get(module, []), "./...")
+    done = vet(ROOT / module, "./...")
     assert done.returncode == 0, done.stderr
 
 

@@ -1,3 +1,3 @@
 module gossip
 
-go 1.22
+go 1.22 // A module that declares an old release must build, too.
