@@ -29,7 +29,8 @@ def is_supported() -> bool:
 def build_stub(target: Path) -> None:
     """Compile the stub, or raise `OSError` or `subprocess.CalledProcessError`."""
     compiler = shlex.split(os.environ.get("CC") or "cc")
-    subprocess.run([*compiler, *FLAGS, str(SOURCE), "-o", str(target)], check=True)  # noqa: S603  # our own source
+    command = [*compiler, "-std=c23", "-Wall", "-Wextra", *FLAGS, str(SOURCE), "-o", str(target)]
+    subprocess.run(command, check=True)  # noqa: S603  # our own source
 
 
 if __name__ == "__main__":

@@ -11,7 +11,6 @@
 #include <linux/seccomp.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -20,7 +19,7 @@
 #include <ucontext.h>
 
 // The requests other than system calls, whose numbers have 32 bits, and the kinds of reply.
-enum { BOOT = 1L << 32, EXECUTED, SPIN, FAULT, FOREIGN_CALL, STUCK };
+enum : long { BOOT = 1L << 32, EXECUTED, SPIN, FAULT, FOREIGN_CALL, STUCK };
 enum { RETURN, RESUME, EXECUTE, FORK };
 
 enum {
@@ -45,7 +44,7 @@ struct reply {
     };
 };
 
-static char stack[1 << 16] __attribute__((aligned(4096)));
+alignas(4096) static char stack[1 << 16];
 static long scratch[512];
 static long now_ns, wall_offset_ns, uptime_ns, cpu_ns, thread_pointer, readings;
 static bool is_forked;
@@ -86,12 +85,12 @@ __asm__("store:\n"
         "    xor %eax, %eax\n"
         "    ret\n");
 
-static void quit(void) {
+static void quit() {
     CALL(exit_group, 1, 0, 0, 0);
 }
 
 // Sends the machine a new connection and access to this process's memory. Returns whether that worked.
-static bool reconnect(void) {
+static bool reconnect() {
     int pair[2];
     int memory = CALL(open, "/proc/self/mem", O_RDWR, 0, 0);
     if (memory < 0 || CALL(socketpair, AF_UNIX, SOCK_SEQPACKET, 0, pair)) return false;
@@ -110,7 +109,7 @@ static bool reconnect(void) {
 }
 
 // Every process is a real child of the first, so that it can outlive its simulated parent but not the server.
-static void fork_process(void) {
+static void fork_process() {
     long child = CALL(clone, is_forked ? SIGCHLD | CLONE_PARENT : SIGCHLD, 0, 0, 0);
     if (child > 0) return;
     CALL(prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0);
@@ -197,7 +196,7 @@ static bool answer_clock(int number, greg_t *registers) {
 // Hides what differs between runs: the number of the core, random numbers, and transactions, which interrupts abort.
 static void emulate_cpuid(greg_t *registers) {
     enum { FEATURES = 1, MORE_FEATURES = 7, TOPOLOGY = 0xb, NEW_TOPOLOGY = 0x1f, AMD_TOPOLOGY = 0x8000001e };
-    enum { CORE_NUMBER = 0xff000000 };
+    constexpr unsigned CORE_NUMBER = 0xff000000;
     unsigned leaf = registers[REG_RAX];
     unsigned subleaf = registers[REG_RCX];
     unsigned eax, ebx, ecx, edx;
@@ -295,7 +294,7 @@ static void on_signal(int signal, siginfo_t *info, ucontext_t *context) {
     }
 }
 
-static void catch_signals(void) {
+static void catch_signals() {
     struct action {
         void *handler;
         long flags;
@@ -313,8 +312,8 @@ static void catch_signals(void) {
     CALL(rt_sigprocmask, SIG_SETMASK, &none, 0, SIGSET_BYTES);
 }
 
-static void trap_calls(void) {
-    enum { CALLER = offsetof(struct seccomp_data, instruction_pointer) };
+static void trap_calls() {
+    constexpr unsigned CALLER = offsetof(struct seccomp_data, instruction_pointer);
     struct sock_filter rules[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, CALLER),
         BPF_JUMP(BPF_JMP | BPF_JEQ, (unsigned)(long)gate, 0, 3),
@@ -329,7 +328,7 @@ static void trap_calls(void) {
     if (CALL(prctl, PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter, 0)) quit();
 }
 
-__attribute__((force_align_arg_pointer)) void _start(void) {
+[[gnu::force_align_arg_pointer]] void _start() {
     CALL(prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0);
     CALL(read, MACHINE, scratch, sizeof scratch, 0);  // the machine speaks first
     catch_signals();
