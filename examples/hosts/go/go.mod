@@ -1,3 +1,3 @@
 module upheld
 
-go 1.22 // A module that requires this one cannot declare an older release.
+go 1.22 // A module that imports this one cannot declare an older release.
