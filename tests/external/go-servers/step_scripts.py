@@ -24,6 +24,7 @@ from upheld.usercode.loading import load_object
 SECOND = 10**9
 SOURCES = Path(__file__).parent / "scripted"
 CONSTANTS = {**vars(os), **vars(socket), **vars(fcntl), **vars(mmap), "MS_ASYNC": 1, "MS_SYNC": 4}
+CONSTANTS |= {"RWF_DSYNC": 2, "RWF_SYNC": 4}  # a Python that was built for an old glibc lacks them
 
 
 def split(script):
