@@ -1,4 +1,4 @@
-// The host for upheld's conformance suites. It needs Node.js 20 and no packages.
+// The host for upheld's conformance suites. It needs Node.js 26 and no packages.
 //
 //     const { serve } = require('./upheld.cjs')
 //     serve({ raft: MyNode, 'crdt-text': MyText })

@@ -1,4 +1,4 @@
-"""The Raft suite finds a bug of MicroRaft, and a mistake in its use. Needs Java 17 and Maven."""
+"""The Raft suite finds a bug of MicroRaft, and a mistake in its use. Needs Java 25 and Maven."""
 
 from __future__ import annotations
 

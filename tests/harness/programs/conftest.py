@@ -16,7 +16,7 @@ from upheld.harness.programs.preload_time import library
 
 NODES = Path(__file__).parent / "nodes"
 INTERPRETERS = {".py": [sys.executable, "-S"], ".js": ["node"], ".rb": ["ruby", "--disable-gems"]}
-COMPILERS = {".c": ["cc"], ".rs": ["rustc", "--edition=2021"], ".go": ["go", "build"]}
+COMPILERS = {".c": ["cc"], ".rs": ["rustc", "--edition=2024"], ".go": ["go", "build"]}
 
 SCRIPT = """\
 import json, os, sys, time

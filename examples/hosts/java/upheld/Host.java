@@ -15,7 +15,7 @@ import java.util.function.Function;
 
 /**
  * Connects Java code to the suites for nodes: {@code upheld conform SUITE --bin "java -jar node.jar"}.
- * It needs Java 17 and Gson.
+ * It needs Java 25 and Gson.
  *
  * <p>One process hosts all nodes of many runs, and handles one event at a time. A run can be replayed only if a node is
  * a function of its events. So keep no state in static fields, start no threads, and take time and randomness from
