@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Final
 
+from ...checkers.grouping import group_by
 from ...harness.campaigns.features import RuleFeature, key_of
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults.steps import REPLY_HELD, REPLY_LOST, STEP
 from ...harness.services.plans.planner import Planner
-from ...harness.services.plans.steps import Step, StepList, label_step
+from ...harness.services.plans.steps import Step, StepList
 from ...harness.services.plans.trials import KILL, Trial, list_trials
 from ...histories.coverage import STEP_SUMMARY, CoverageEntry, Treatment
 from ...histories.evidence import Evidence
@@ -23,18 +24,22 @@ NAMED_MAX: Final = 3
 
 
 def count_struck(evidence: Evidence) -> Counter[str]:
-    """Count the faults that began at each step in a run. A held reply counts only if a rival has started meanwhile."""
+    """Count the trials whose faults began in a run. A held reply has a rival only if a call started with it."""
     counts = Counter[str]()
     for event in evidence.history.of("nemesis"):
         if STEP not in event.extra:
             continue
         calls = evidence.history.operations
-        earlier = [each for each in calls if each.invocation < event.index]
-        has_rival = any(each.invocation > event.index and each.invoked_ns == event.time for each in calls)
-        if earlier and (has_rival or event.action != REPLY_HELD):
-            label = label_step(earlier[-1].action, str(event.extra[STEP]), int(str(event.extra["k"])))
-            counts[f"{event.action} at {label}"] += 1
+        earlier = [each.action for each in calls if each.invocation < event.index]
+        started = (each.action for each in calls if each.invocation > event.index and each.invoked_ns == event.time)
+        rival = next(started, "") if event.action == REPLY_HELD else ""
+        if earlier:
+            counts[_name_trial(event.action, rival, earlier[-1], event.extra[STEP], event.extra["k"])] += 1
     return counts
+
+
+def _name_trial(fault: str, rival: str, action: str, step: object, k: object) -> str:
+    return f"{fault} {rival}".strip() + f" at {action}: {step} #{k}"
 
 
 # It has no subject with the count 0, so a pass never waits for it.
@@ -60,12 +65,14 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
         yield caveat(name=f"only the random search ran: {found.gap or 'these faults apply to no step of a call'}")
         return
 
-    planned = {(trial.step, trial.fault) for run in runs for trial in run}
-    struck = {(step, fault) for step, fault in planned if uses.get(f"{key_of(STRUCK)}: {fault} at {step.label}")}
-    entries = [_describe(step, planned, struck) for step in found.steps if any(each is step for each, _ in planned)]
+    planned = [trial for run in runs for trial in run]
+    missed = {trial for trial in planned if not _has_struck(trial, uses)}
+    by_step = group_by(planned, lambda trial: trial.step)
+    entries = [_describe(step, by_step[step], missed) for step in found.steps if step in by_step]
     yield from entries
-    possible = Counter(fault for _, fault in planned)
-    reached = Counter(fault for _, fault in struck)
+    # A step with several rivals counts only if all of them have called.
+    possible = Counter(fault for _, fault in {(each.step, each.fault) for each in planned})
+    reached = possible - Counter(fault for _, fault in {(each.step, each.fault) for each in missed})
     counts = [f"{name} at {reached[fault]} of {possible[fault]}" for fault, name in NAMES.items() if possible[fault]]
     remedy = "; raise --runs for the rest" * (len(runs) > len(group.trial_seeds))
     yield caveat(name=f"{counted(len(entries), 'step')}: {', '.join(counts)}{remedy}")
@@ -76,9 +83,15 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
         yield caveat(name=f"other steps got only the random search: {found.gap}")
 
 
-def _describe(step: Step, planned: set[tuple[Step, str]], struck: set[tuple[Step, str]]) -> CoverageEntry:
-    hits = [name for fault, name in NAMES.items() if (step, fault) in struck]
-    misses = [name for fault, name in NAMES.items() if (step, fault) in planned - struck]
+def _has_struck(trial: Trial, uses: Mapping[str, int]) -> bool:
+    step, fault, rival = trial
+    return bool(uses.get(f"{key_of(STRUCK)}: {_name_trial(fault, rival, step.action, step.name, step.k)}"))
+
+
+def _describe(step: Step, trials: Sequence[Trial], missed: set[Trial]) -> CoverageEntry:
+    faults = {each: NAMES[each.fault] + f" of {each.rival}" * (each.rival not in {"", step.action}) for each in trials}
+    hits = [name for trial, name in faults.items() if trial not in missed]
+    misses = [name for trial, name in faults.items() if trial in missed]
     parts = [f"on {step.node}" + f" at {' < '.join(step.lines)}" * bool(step.lines)]
     parts += [f"{verb} {', '.join(names)}" for verb, names in (("got", hits), ("missed", misses)) if names]
     treatment: Treatment = "checked" if hits else "ignored"

@@ -40,7 +40,7 @@ KINDS: Final = (
     ),
     FaultKind(
         name=REPLY_HELD,
-        does="the reply to a step of an application is held up, and the waiting rival calls start",
+        does="the reply to a step of an application is held up, and its rival call starts",
         inverse="the reply arrives",
         reads=("nodes",),
         draw=lambda _: [],

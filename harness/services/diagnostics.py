@@ -55,6 +55,9 @@ UNCONFINED: Final = "unconfined"
 OPENED_DATABASE: Final = "opened-database"
 """A machine of the Python runtime opened an SQLite file for writing. No crash falls between SQLite's changes to it."""
 
+MADE_SHARED: Final = "made-shared"
+"""A client has got the result of the service's `shared`, so the action of its call begins."""
+
 REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""
 

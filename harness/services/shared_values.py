@@ -13,6 +13,7 @@ from typing import Any, Final
 
 from ...histories.values import freeze, identity
 from ...impl.node import Context
+from .diagnostics import MADE_SHARED
 from .machine import MAKE_SHARED, ServiceCall
 from .nodes import ServiceClient, ServiceRun, SharedValue
 from .startup import CommandClient
@@ -85,6 +86,7 @@ class SharingClient(ServiceClient):
         if number == self._number and self._is_making:
             self._shared.value = json.loads(result)
             self._shared.is_made = True
+            self.diagnose(MADE_SHARED)
             self._end_attempt()
         else:
             super()._complete(number, result)

@@ -42,7 +42,7 @@ def complete_account(events: list[Event], trace: Trace, transfers: Sequence[Tran
     """Return the entries in order. If the service is an application, add its exchanges and stacks."""
     sites = read_sites(trace)
     exchanges = read_exchanges(trace, transfers, sites)
-    if not _is_application(trace, transfers, exchanges):
+    if not (any(entry.step for _, entry in events) or _is_application(trace, transfers, exchanges)):
         return [entry for _, entry in _order(events)]
     link_causes(exchanges, sites)
     by_start: dict[float, Exchange] = {each.sent: each for each in exchanges}

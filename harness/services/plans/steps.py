@@ -20,6 +20,7 @@ from ...faults.steps import RESPONSE
 from ...plan import Phases, PlannedOperation
 from ...simulator.routes import CLIENT_ADDRESS
 from ...simulator.run import Run, run_plan
+from ..diagnostics import MADE_SHARED
 from ..exchanges.naming import StepName, name_exchanges
 from ..exchanges.pairing import Exchange, read_exchanges
 from ..exchanges.transfers import find_transfers
@@ -45,6 +46,7 @@ class Step(NamedTuple):
         node, receiver: Who sent it in the probe, and to whom. Without a receiver, it has no reply on the network.
         details: What it uses and changes.
         lines: The places in the user's code, the innermost first.
+        is_shared: Whether the service's `shared` makes it, before the action begins.
     """
 
     action: str
@@ -54,10 +56,13 @@ class Step(NamedTuple):
     receiver: str
     details: StepName
     lines: tuple[str, ...] = ()
+    is_shared: bool = False
 
     @property
     def label(self) -> str:
-        return label_step(self.action, self.name, self.k)
+        """Its name in reports, such as `pay: UPDATE accounts #2`."""
+        owner = "shared" if self.is_shared else self.action
+        return f"{owner}: {self.name}" + f" #{self.k}" * (self.k > 1 and self.name != RESPONSE)
 
 
 class Action(NamedTuple):
@@ -80,11 +85,6 @@ class StepList(NamedTuple):
     actions: Mapping[str, Action] = {}
     steps: Sequence[Step] = ()
     gap: str = ""
-
-
-def label_step(action: str, name: str, k: int) -> str:
-    """Return the name of a step in reports, such as `pay: UPDATE accounts #2`."""
-    return f"{action}: {name}" + f" #{k}" * (k > 1 and name != RESPONSE)
 
 
 def with_own_key(sample: PlannedOperation, number: int) -> PlannedOperation:
@@ -115,14 +115,18 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
 
     traffic = _Traffic(run.evidence.trace, tested, range(idle_ns, calls[0].at_ns))
     completed_ns = {each.invoked_ns: each.completed_ns for each in run.evidence.history.operations}
-    actions = {}
+    made_ns = [note.time for note in run.evidence.diagnostics if note.kind == MADE_SHARED]
+    actions: dict[str, Action] = {}
     steps: list[Step] = []
     for first, second in zip(calls[::2], calls[1::2], strict=True):
         earlier = {(step.name, step.k) for _, step in traffic.list_steps(first, window_ns)}
         timed = [
             (at_ns, step) for at_ns, step in traffic.list_steps(second, window_ns) if (step.name, step.k) in earlier
         ]
-        steps += [step for _, step in timed]
+        began_ns = next((each for each in made_ns if each > second.at_ns), end_ns) if probe.host.has_shared else 0
+        if not actions:  # the steps of `shared` are the same for all actions
+            steps += [step._replace(is_shared=True) for at_ns, step in timed if at_ns < began_ns]
+        steps += [step for at_ns, step in timed if at_ns >= began_ns]
         responded_ns = completed_ns.get(second.at_ns) or second.at_ns
         last_ns = max([responded_ns, *(at_ns for at_ns, _ in timed)])
         length_ns = last_ns - second.at_ns + SLACK_PER_STEP_NS * (len(timed) + 2)

@@ -44,7 +44,7 @@ def list_trials(service: Service, found: StepList, profile: str) -> list[tuple[T
     allowed = list_step_faults(fault_kinds(service, profile), profile)
     changed = {action: set[str]() for action in found.actions}
     for step in found.steps:
-        if step.details.is_change:
+        if step.details.is_change and not step.is_shared:
             changed[step.action] |= step.details.subjects
 
     def rank(step: Step) -> Iterator[tuple[int, Trial]]:
@@ -54,6 +54,8 @@ def list_trials(service: Service, found: StepList, profile: str) -> list[tuple[T
         if not step.receiver:
             return
         yield 0 if details.is_visible else 3, Trial(step, REPLY_LOST)
+        if step.is_shared:  # a rival would only wait for the value
+            return
         for rival, subjects in changed.items():
             if not subjects.isdisjoint(details.subjects):
                 yield 2 if details.is_change else 1, Trial(step, REPLY_HELD, rival)

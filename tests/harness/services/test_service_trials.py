@@ -4,13 +4,19 @@ import json
 import re
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
+import msgspec
 import pytest
 
 from upheld import Service
+from upheld.claims.naming import find_system
+from upheld.claims.services import steps as step_evidence
 from upheld.claims.services.loading import _build
-from upheld.harness.plan import Interpreter, PlannedOperation, read_plan
+from upheld.harness.campaigns.features import count_uses
+from upheld.harness.plan import Interpreter, Occurrence, PlannedOperation, read_plan
 from upheld.harness.services.exchanges.naming import StepName
+from upheld.harness.services.host import sharing_servers
 from upheld.harness.services.plans import steps
 from upheld.harness.services.plans.measurement import Measurer
 from upheld.harness.services.plans.planner import Planner
@@ -18,8 +24,12 @@ from upheld.harness.services.plans.probing import ServiceTiming
 from upheld.harness.services.plans.steps import Action, Step, StepList
 from upheld.harness.services.plans.trials import TRIALS_PER_RUN, list_trials
 from upheld.harness.simulator.checks import check_plan
+from upheld.harness.simulator.run import run_plan
 from upheld.harness.styles import STEPS, draw_plan
 from upheld.harness.styles.calibration import Calibration
+from upheld.histories.event import Event, Kind
+from upheld.histories.history import History
+from upheld.histories.values import Map
 from upheld.impl.node import MS, SECOND
 from upheld.services import DEFAULT_FAULTS
 
@@ -117,6 +127,66 @@ def test_a_model_gets_unique_values_and_final_reads_of_the_written_keys(draw):
     final = [each for each in plan.operations if each.at_ns >= plan.phases.final_ns and each.action == "get"]
     assert len({each.argument for each in writes}) == len(writes)
     assert {each.key for each in writes if not each.probe} <= {each.key for each in final}
+
+
+@pytest.mark.parametrize(("rivals", "count"), [(["put"], 0), (["put", "get"], 1)])
+def test_a_step_has_had_its_rival_call_only_if_each_rival_ran(monkeypatch, rivals, count):
+    events = []
+    for time, rival in enumerate(rivals):
+        call = Event(process=2 * time, kind=Kind.INVOKE, action="get", key=f"k{time}", time=time)
+        held = Map({"step": "GET value", "k": 1})
+        events.append(call)
+        events.append(Event(process="nemesis", kind=Kind.INFO, action="reply-held", time=time, extra=held))
+        events.append(msgspec.structs.replace(call, process=2 * time + 1, action=rival))
+    numbered = [msgspec.structs.replace(each, index=index) for index, each in enumerate(events)]
+    uses = count_uses([step_evidence.STRUCK], SimpleNamespace(history=History.of_events(numbered)))
+    monkeypatch.setattr(step_evidence, "list_trial_runs", lambda _: (FOUND, list_trials(STORE, FOUND, "pause")))
+    names = [each.name for each in step_evidence.step_entries(SimpleNamespace(trial_seeds=range(9)), uses)]
+    assert f"5 steps: a rival call at {count} of 5" in names
+
+
+@pytest.fixture(scope="module")
+def sharing():
+    """Yield the system whose calls share a reservation, and its first plan with only held replies."""
+    found = find_system(f"{FILE}:SHARING")
+    with sharing_servers():
+        yield found.system, draw_plan(found.system, seed=0, workload="service", profile="pause", trial_run=0)
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+def test_a_rival_whose_reply_was_never_held_stays_out_of_later_trials(sharing):
+    system, plan = sharing
+    missed = msgspec.structs.replace(plan.faults[0], on=Occurrence("*", "step:GET /nothing", 1))
+    calls = [each for each in plan.operations if each.key in {"k1", "k2"}]
+    run = run_plan(msgspec.structs.replace(plan, faults=(missed, plan.faults[1]), operations=tuple(calls)), system)
+    early = [each.key for each in run.evidence.history.operations if each.invoked_ns < plan.phases.heal_ns]
+    assert early == ["k1", "k2", "k2"]
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+def test_the_steps_of_shared_are_listed_once_and_get_no_rival(sharing):
+    system, plan = sharing
+    planner = system.variant("reference").workloads["service"]
+    runs = list_trials(planner.service, planner.measurer.known_steps(plan.nodes), ALL)
+    found = [(each.step.label, each.fault) for run in runs for each in run if "seat-?-?" in each.step.name]
+    assert found == [("shared: POST /seat-?-?/claim/-?", fault) for fault in ("crash", "reply-lost")]
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+def test_a_statement_of_sqlite_that_returns_no_rows_has_no_data():
+    system = find_system(f"{FILE}:SPLIT_COUNTER").system
+    with sharing_servers():
+        plan = draw_plan(system, seed=0, workload="service", profile="crash", trial_run=0)
+        names = ("DELETE amounts -> data", "DELETE amounts")
+        faults = [
+            msgspec.structs.replace(fault, on=Occurrence("*", f"step:{name}", 1))
+            for fault, name in zip(plan.faults, names, strict=False)
+        ]
+        history = run_plan(msgspec.structs.replace(plan, faults=tuple(faults)), system).evidence.history
+    assert [each.extra["step"] for each in history.of("nemesis") if each.action == "crash"] == ["DELETE amounts"]
 
 
 @pytest.fixture

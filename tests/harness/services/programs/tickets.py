@@ -87,6 +87,8 @@ def count(amount):
     with closing(sqlite3.connect("total.db")) as database:
         database.execute("PRAGMA synchronous=OFF")
         database.execute("CREATE TABLE IF NOT EXISTS amounts (amount)")
+        with database:
+            database.execute("DELETE FROM amounts WHERE amount IS NULL RETURNING amount").fetchall()
         parts = [1000, int(amount) - 1000] if "split" in sys.argv else [int(amount)]
         for part in parts if int(amount) else ():
             with database:
@@ -109,6 +111,10 @@ def has_all_receipts(run):
 
 def ask(call):
     return send("office:8000", "POST", f"/{call.key}/{call.argument}")
+
+
+def reserve(call):
+    return ask(call._replace(argument=-call.argument))
 
 
 def ask_counter(call):
@@ -140,6 +146,7 @@ RACE = describe("race")
 RETRY = describe("retry")
 KILL = describe("kill")
 CORRECT = describe("")
+SHARING = describe("", shared=reserve, actions="buy,order")
 SPLIT_COUNTER = describe_counter("split")
 
 if __name__ == "__main__":
