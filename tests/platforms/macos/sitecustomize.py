@@ -20,5 +20,6 @@ sys.platform = "darwin"
 for module, names in LINUX_NAMES.items():
     for name in names:
         vars(module).pop(name, None)
+os.process_cpu_count = os.cpu_count  # as `os` defines it without `sched_getaffinity`
 for name in ("selectors", "subprocess"):
     sys.modules.pop(name, None)
