@@ -16,17 +16,36 @@ HONORED_KEYS: Final = frozenset({
 })  # fmt: skip
 
 HARMLESS_KEYS: Final = frozenset({
-    "annotations", "attach", "cap_add", "cap_drop", "cpu_count", "cpu_shares", "cpus", "cpuset", "develop", "group_add",
-    "init", "label_file", "labels", "logging", "mem_limit", "mem_reservation", "memswap_limit", "oom_score_adj",
-    "pids_limit", "platform", "privileged", "pull_policy", "read_only", "restart", "security_opt", "shm_size",
-    "stdin_open", "stop_grace_period", "sysctls", "tty", "ulimits", "user",
+    "annotations", "attach", "develop", "init", "label_file", "labels", "logging", "platform", "pull_policy", "restart",
+    "stdin_open", "tty",
 })  # fmt: skip
-"""Limits, permissions and settings for Docker's tools. Of `deploy`, only `replicas` matters."""
+"""Settings for Docker's tools."""
+
+IGNORED_KEYS: Final = frozenset({
+    "cap_add", "cap_drop", "cpu_count", "cpu_shares", "cpus", "cpuset", "group_add", "mem_limit", "mem_reservation",
+    "memswap_limit", "oom_score_adj", "pids_limit", "privileged", "read_only", "security_opt", "shm_size",
+    "stop_grace_period", "sysctls", "ulimits", "user",
+})  # fmt: skip
+"""Limits and permissions. They can change what a program does, so the verdict names them."""
+
+
+def describe_ignored(service: ServiceConfig, others: Sequence[ServiceConfig]) -> str:
+    """Return a phrase for the keys of a service that matter in Docker and have no effect here, or ""."""
+    keys = {key for key in IGNORED_KEYS if service.get(key)}
+    if service.get("deploy", {}).get("resources"):
+        keys.add("deploy")
+    if service.get("restart") == "no":
+        keys.add("restart")
+    networks = set(service.get("networks", ()))
+    if networks and any(networks.isdisjoint(other.get("networks", networks)) for other in others):
+        keys.add("networks")
+    return "no effect of " + ", ".join(f"`{key}`" for key in sorted(keys)) if keys else ""
 
 
 def check_keys(name: str, service: ServiceConfig) -> Iterator[str]:
     """Yield the problems with the keys of a service."""
-    unknown = sorted(key for key in service.keys() - HONORED_KEYS - HARMLESS_KEYS if not key.startswith("x-"))
+    known = HONORED_KEYS | HARMLESS_KEYS | IGNORED_KEYS
+    unknown = sorted(key for key in service.keys() - known if not key.startswith("x-"))
     if unknown:
         keys = ", ".join(f"`{key}`" for key in unknown)
         removal = ", ".join(f'"{key}": None' for key in unknown)

@@ -19,7 +19,7 @@ from .config import ServiceConfig
 from .dockerfiles import Image, repository_of
 from .health import read_health_check
 from .programs import ProgramMissing, escape, is_base_program, read_given_command, with_local_program
-from .refusals import check_keys
+from .refusals import check_keys, describe_ignored
 from .stock import CannotRun, as_stock, is_stock_image
 from .volumes import read_mounts
 from .wrappers import SHELLS, unwrap
@@ -63,9 +63,10 @@ class ServiceReader:
             if not self.given_command:  # `replace` cannot also hold a dictionary that disables the check
                 problems.append(str(error))
         try:
-            return self._read_container(health), problems
+            container = self._read_container(health)
         except CannotRun as error:
             return None, [*problems, str(error)]
+        return container.with_substitution(describe_ignored(self.config, self.others)), problems
 
     def _read_health(self) -> HealthCheck | None:
         check = self.config.get("healthcheck", {})
@@ -163,7 +164,7 @@ class ServiceReader:
         if self.image.has_run:
             container = container.with_substitution("local packages in place of its RUN steps")
         if self.image.ignores_files:
-            container = container.with_substitution("no .dockerignore")
+            container = container.with_substitution("no effect of .dockerignore")
         return container
 
     def _start_stock(self, container: Container) -> Container:

@@ -7,7 +7,7 @@ import posixpath
 import re
 import shutil
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import cache
 from itertools import pairwise
 from pathlib import Path
@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from ..commands.containers import Container, HealthCheck, Mount, resolve_path
 from .stock_scripts import START_POSTGRES, START_SENTINEL
+from .wrappers import SHELLS
 
 STOCK_IMAGE: Final = re.compile(
     r"(?:docker\.io/)?(?:library/)?(?P<name>postgres|redis)(?::(?P<major>\d*)[^@/]*)?(?:@.+)?"
@@ -68,6 +69,9 @@ def as_stock(image: str, container: Container) -> Container:
         return _as_redis(container, server, (*words[1:], "--sentinel"))
     if container.is_job:  # such as a migration that uses the image for its `psql`
         return container
+    if name == "postgres" and program in SHELLS:  # such as a standby, which first copies its primary
+        container = container.with_substitution("local programs in its shell")
+        return _with_postgres_settings(_with_data_folder(container, "/var/run/postgresql"), {})  # for its socket
     raise CannotRun(
         f"its command runs {program}, but upheld starts {image} only with {server.name} and its options; "
         "give such a command in `replace`, or name the service in `jobs` if it runs once"
@@ -118,13 +122,18 @@ def _as_postgres(container: Container, arguments: Sequence[str], major: int) -> 
     settings = _read_configuration(container, options.get("config_file")) | options
     if settings.get("ssl", "off").lower() in {"on", "true", "yes", "1"}:
         raise CannotRun("it turns on `ssl`, which Python nodes cannot speak; give a command without it in `replace`")
-    port = _read_port(settings.get("port", variables.get("PGPORT", "5432")))
-    data = settings.get("data_directory", variables.get("PGDATA", "/var/lib/postgresql/data"))
     if major >= SYNCFS_SINCE:
         arguments = ("-c", "recovery_init_sync_method=syncfs", *arguments)
+    container = replace(container, words=("bash", "-c", START_POSTGRES, "postgres", *arguments))
+    return _with_postgres_settings(container, settings)
+
+
+def _with_postgres_settings(container: Container, settings: Mapping[str, str]) -> Container:
+    """Return the container with the data folder, the port and the health check of its server."""
+    port = _read_port(settings.get("port", container.environment.get("PGPORT") or "5432"))
+    data = settings.get("data_directory", container.environment.get("PGDATA") or "/var/lib/postgresql/data")
     return replace(
         _with_data_folder(container, data),
-        words=("bash", "-c", START_POSTGRES, "postgres", *arguments),
         # The image's en_US.utf8 is not installed everywhere.
         environment={"LANG": "C.UTF-8", **container.environment, "PGDATA": data},
         ports=(port,),

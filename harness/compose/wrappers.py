@@ -11,6 +11,8 @@ from typing import Final
 
 SHELLS: Final = frozenset({"sh", "ash", "dash", "bash"})
 INIT_PROGRAMS: Final = frozenset({"tini", "tini-static", "dumb-init", "docker-init"})
+PACKAGE_MANAGERS: Final = frozenset({"pdm", "pipenv", "poetry", "uv"})
+"""Their command `run` only selects an environment, for which that of upheld stands in."""
 
 _ASSIGNMENT: Final = re.compile(r"\w+=")
 _VARIABLE: Final = re.compile(r"\$(?:(\w+)|\{(\w+)(?::-([\w.:/-]*))?\})")
@@ -34,6 +36,8 @@ def unwrap(words: Sequence[str], environment: dict[str, str]) -> list[str]:
         return unwrap(words[words.index("--") + 1 :] if options and "--" in words else rest, environment)
     if program in {"env", "exec"} and not options:
         return unwrap(rest, environment)
+    if program in PACKAGE_MANAGERS and len(words) > 2 and words[1] == "run" and not words[2].startswith("-"):
+        return unwrap(words[2:], environment)
     if (script := find_script(words)) and (simple := _split_simple_command(script, environment)):
         return unwrap(simple, environment)
     return list(words)

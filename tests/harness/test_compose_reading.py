@@ -70,6 +70,7 @@ def format_words(root, container):
         pytest.param('ENTRYPOINT ["x"]', {"entrypoint": [], "command": ["pytest"]}, "pytest", id="empty entrypoint"),
         pytest.param('CMD ["x"]\nFROM 0\nENTRYPOINT ["pytest"]', {}, "pytest", id="ENTRYPOINT resets inherited CMD"),
         pytest.param('ENTRYPOINT pytest -q\nCMD ["x"]', {}, "pytest|-q", id="shell form ignores CMD"),
+        pytest.param('CMD ["uv", "run", "pytest", "-q"]', {}, "pytest|-q", id="package manager"),
         pytest.param('CMD ["/sbin/tini", "-g", "--", "/opt/venv/bin/pytest"]', {}, "pytest", id="init"),
         pytest.param(
             'ENV A="b c"\nCMD exec pytest "$A" $A \'$A\' ${P:-80}', {}, "pytest|b c|b|c|$A|80", id="variables"
@@ -332,3 +333,16 @@ def test_missing_tools(root, monkeypatch):
         read_project([root / "compose.yaml"], **DEFAULTS)
     with pytest.raises(UsageError, match=r"upheld\[compose\]"):
         read_one(root, built())
+
+
+def test_keys_that_matter_only_in_docker_are_named(root):
+    services = {
+        "api": built(mem_limit="6m", read_only=True, restart="no", labels={"a": "b"}, networks={"own": None}),
+        "web": built(restart="always", read_only=False, networks={"own": None, "default": None}),
+        "worker": built(),
+    }
+    assert [each.substitution for each in read(root, services).containers.values()] == [
+        "no effect of `mem_limit`, `networks`, `read_only`, `restart`",
+        "",
+        "no effect of `networks`",
+    ]

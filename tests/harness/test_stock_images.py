@@ -56,6 +56,7 @@ def test_another_major_version_is_named(image, substitution):
         pytest.param("postgres", "", 5001, id="PGPORT"),
         pytest.param("postgres", "-c config_file=/etc/own.conf", 5002, id="file over PGPORT"),
         pytest.param("postgres", "postgres -p 5003 --config-file=/etc/own.conf", 5003, id="option over file"),
+        pytest.param("postgres", "bash -c pg_basebackup;postgres", 5001, id="shell"),
         pytest.param("redis", "", 6379, id="default"),
         pytest.param("redis", "/etc/own.conf", 5002, id="file"),
         pytest.param("redis", "redis-server /etc/own.conf --port 5003", 5003, id="option"),

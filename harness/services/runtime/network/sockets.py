@@ -59,7 +59,7 @@ _serials: Final = count(1)
 
 def _open(family: int, kind: int) -> Endpoint:
     if family == AF_INET6:
-        raise OSError(EAFNOSUPPORT, "The simulated network has no IPv6")
+        raise OSError(EAFNOSUPPORT, "The simulated network has no IPv6; use an address such as 0.0.0.0")
     if family not in {AF_INET, AF_UNIX} or kind not in {SOCK_STREAM, SOCK_DGRAM}:
         refuse(f"a socket of family {family} and type {kind}", "use TCP, UDP or a Unix socket")
     return Stream(family) if kind == SOCK_STREAM else DatagramSocket(family)
