@@ -84,7 +84,7 @@ def test_every_kind_of_fault_has_an_example_here() -> None:
 
 
 def test_the_simulator_can_do_every_kind_of_fault_and_no_other() -> None:
-    assert set(ACTIONS) == {*FAULTS, "restart"}
+    assert set(ACTIONS) == {*FAULTS, "restart", "reply-lost", "reply-held"}
 
 
 @pytest.mark.parametrize("kind", [kind for kind in FAULTS if kind != "service-partition"])  # the toy has no service

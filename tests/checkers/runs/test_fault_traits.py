@@ -15,7 +15,7 @@ from upheld.checkers.runs.requests import classify_requests
 from upheld.checkers.verdict import RunChecker, is_vacuous, verdict_name
 from upheld.claims.availability import Availability
 from upheld.claims.conformance.broadcast import losses
-from upheld.harness.faults import FAULTS, without_passive
+from upheld.harness.faults import ALL_FAULTS, without_passive
 from upheld.harness.maelstrom.plans import NEMESES
 from upheld.harness.servers import faults as servers
 from upheld.harness.services.plans.faults import SUPPORTED
@@ -43,7 +43,7 @@ def outcome(verdict: Verdict) -> str:
 
 
 def test_the_table_has_the_kinds_of_every_world() -> None:
-    recorded = {*FAULTS, "forsake", *servers.ACTIONS, *SUPPORTED, *NEMESES.values()}
+    recorded = {*ALL_FAULTS, "forsake", *servers.ACTIONS, *SUPPORTED, *NEMESES.values()}
     assert set(TRAITS) == recorded, "declare the effects of each kind in histories/fault_traits.py"
     assert [kind for kind in TRAITS if "unknown" in TRAITS[kind]] == ["power-loss", "truncate", "bit-flip", "restart"]
     assert {kind for kind in servers.ACTIONS if TRAITS[kind].node in {"down", "paused", "unknown"}} == servers.STOPPING
