@@ -91,8 +91,11 @@ def add_trials(plan: Plan, service: Service, trials: Sequence[Trial], found: Ste
             length_ns += timing.scale_ns  # for retries
         else:
             rival = found.actions[rival_action]
-            fault = replace(fault, undo_after_ns=rival.length_ns)
-            length_ns += rival.length_ns
+            held_ns = rival.length_ns
+            if action.has_late_steps or rival.has_late_steps:
+                held_ns += timing.scale_ns // 2  # another worker can poll, and the longest timeout does not expire
+            fault = replace(fault, undo_after_ns=held_ns)
+            length_ns += held_ns
             # At another node, if there is one, no lock within a process keeps the two calls apart.
             call = replace(
                 with_own_key(rival.sample, number), node=targets_among(service, plan.node_ids)[-1], is_rival=True
