@@ -88,8 +88,7 @@ def test_a_run_that_is_cut_off_is_undecided(maelstrom, script):
 
 
 POLLING_THREADS = """\
-import json, queue, sys, threading, time
-requests, lock = queue.Queue(), threading.Lock()
+import json, os, sys, threading, time
 for line in sys.stdin:
     message, replies = json.loads(line), []
     body = message["body"]
@@ -101,7 +100,8 @@ for line in sys.stdin:
 """
 
 
-@pytest.mark.parametrize("poll", ["time.monotonic()", "requests.empty()", "lock.acquire(); lock.release()"])
+# The second call releases the GIL, and so uses a mutex of libc. A free `threading.Lock` uses none.
+@pytest.mark.parametrize("poll", ["time.monotonic()", "os.getcwd()"])
 @pytest.mark.sampled
 @pytest.mark.determinism
 def test_polling_thread_gives_way(poll, maelstrom, program, replayed, tmp_path):
