@@ -115,14 +115,19 @@ class Machine:
         return tuple(node for node in self.nodes if node != self.name)
 
 
-class ServiceCall(NamedTuple):
-    """An operation for a client to perform, and the host name of the node to contact.
-
-    `shared` is the value that the service's `shared` has made for the key, or None if there is no such function.
-    """
-
+class _CallFields(NamedTuple):
     action: str
     key: Any
     argument: Any
     node: str
+
+
+class ServiceCall(_CallFields):
+    """An operation for a client to perform, and the host name of the node to contact: `action, key, argument, node`.
+
+    Attributes:
+        shared: The value that the service's `shared` has made for the key, or None if there is no such function. It
+            is no item of the tuple, which a client may send as it is.
+    """
+
     shared: Any = None

@@ -30,7 +30,7 @@ class SharingClient(ServiceClient):
         self._invocation = 0
         self._shared = SharedValue()
 
-    def _send_call(self, call: ServiceCall) -> None:
+    def _send_call(self, call: ServiceCall, _: Any = None, /) -> None:
         self._held = call
         self._invocation = len(self.out.kernel.history) - 1
         self._shared = self._current_run().shared_by_key.setdefault(identity(freeze(call.key)), SharedValue())
@@ -43,7 +43,7 @@ class SharingClient(ServiceClient):
         if shared.is_made:
             self._held = None
             self._current_run().shared_by_call[self._invocation] = shared.value
-            super()._send_call(call._replace(shared=shared.value))
+            super()._send_call(call, shared.value)
         elif shared.maker:
             shared.waiting.append(self)
         else:
