@@ -6,7 +6,8 @@ The two share a file, which outlives a killed worker:
 
 The worker copies each plan there before it runs. A thread in the worker keeps the progress up to date. It also polls
 a flag, and appends the stacks when the parent sets it. If native code holds the GIL, that thread cannot run, so it
-keeps postponing a timer of `faulthandler`, which then appends the stacks instead.
+keeps postponing a timer of `faulthandler`, which then appends the stacks instead. The thread also appends them while
+memory grows, because a `MemoryError` may lack the traceback entries for which there was no room.
 
 A run cannot notice any of this. `faulthandler` takes no reference to a frame, so no object lives longer. The thread
 starts before the first run, and the determinism guards apply only to the thread of a run.
@@ -17,6 +18,7 @@ from __future__ import annotations
 import faulthandler
 import os
 import re
+import sys
 from collections.abc import Iterator
 from mmap import mmap
 from struct import Struct
@@ -42,6 +44,8 @@ POLL_S: Final = 0.1
 STARVED_S: Final = 1.0
 """The time for which the thread must be unable to run before `faulthandler` takes over."""
 ANSWER_S: Final = 1.5
+NEW_BLOCKS_MAX: Final = 20_000
+"""Each time that Python's allocator has so many more blocks than ever before, the stacks are appended unasked."""
 
 STACK_HEADER: Final = "(most recent call first):\n"
 FRAME: Final = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
@@ -84,7 +88,10 @@ class Watchdog(_SharedFile):
 
     def record_error(self, error: BaseException) -> None:
         """Append the traceback of an error, in the format of `faulthandler`."""
-        frames = "".join(f'  File "{file}", line {line} in ?\n' for file, line in list_lines(error))
+        lines = list(list_lines(error))
+        if not choose_line(lines):  # the last stack says more
+            return
+        frames = "".join(f'  File "{file}", line {line} in ?\n' for file, line in lines)
         os.write(self._descriptor, (STACK_HEADER + frames).encode("ascii", "backslashreplace"))
 
     def _record_progress(self) -> None:
@@ -93,13 +100,18 @@ class Watchdog(_SharedFile):
         self._memory[PROGRESS] = PROGRESS_FORMAT.pack(*numbers, *texts)
 
     def _watch(self) -> None:
+        blocks_max = sys.getallocatedblocks()
         while True:
             try:
                 faulthandler.dump_traceback_later(STARVED_S, file=self._descriptor)
                 self._record_progress()
+                blocks = sys.getallocatedblocks()
                 if self._memory[REQUEST]:
                     faulthandler.dump_traceback(self._descriptor)
                     self._memory[REQUEST] = 0
+                elif blocks > blocks_max + NEW_BLOCKS_MAX:
+                    blocks_max = blocks
+                    faulthandler.dump_traceback(self._descriptor)
             except MemoryError, RuntimeError:
                 pass  # The run has used up the memory, so even `suppress` could fail.
             sleep(POLL_S)
