@@ -114,7 +114,7 @@ class Delegation:
         own = work.run(coverage.testbed, coverage.programs, self.new_sampler, number)
         coverage.comparison_failure = own.failure
         if own.is_complete and (own.counts, own.outcomes) == (result.counts, result.outcomes):
-            coverage.trusts_workers = True
+            coverage.trusts_workers = own.counts["switches"] > 0  # without one, different code has equal counts too
         else:
             self.lookahead.disable("the object behaves differently in another process")
 
