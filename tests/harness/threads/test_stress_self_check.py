@@ -177,7 +177,7 @@ class Stopwatch:
         (Tickets, "not-linearizable", 2),
         (StructuredTickets, "not-linearizable", 2),
         (Registry, "not-linearizable", 2),
-        (ExpiringMap, "exception", 2),  # the entry expires in a stall
+        (ExpiringMap, "exception", 2),  # the entry expires in a stall or a sleep
         (StolenWakeup, "exception", 3),
         (LostWakeup, "hang", 2),
         (LockOrder, "hang", 3 if HAS_GIL else 2),  # with the GIL, a thread stops between two locks only for a third
@@ -187,7 +187,8 @@ class Stopwatch:
 def test_a_race_is_found_shrunk_and_replayed(factory, kind, size, tmp_path):
     result = stress(factory, store=tmp_path)
     assert isinstance(result.verdict, Refuted)
-    assert (result.verdict.anomaly.kind, len(result.plan.operations)) == (kind, size)
+    calls = [each for each in result.plan.operations if each.action != "time.sleep"]
+    assert (result.verdict.anomaly.kind, len(calls)) == (kind, size)
     assert "non-atomic" in result.verdict.notes[0]
     again = replay(result.folder / "stress.json")
     assert (again.verdict.anomaly.explanation, again.plan) == (result.verdict.anomaly.explanation, result.plan)

@@ -105,7 +105,7 @@ class Translator(SourceFileLoader):
     def path_stats(self, _path):
         raise OSError  # so that no bytecode is cached
 
-    def source_to_code(self, _data, path):
+    def source_to_code(self, _data, path, _name):
         return compile("", path, "exec")
 
 
