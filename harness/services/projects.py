@@ -69,7 +69,7 @@ def resolve_project(caller: Path, files: Sequence[Path], arguments: Mapping[str,
 def _derive(project: Project, here: Path, folder: Path, variables: Iterable[str]) -> Derived:
     sources = _keep_nearby((mount.source for each in project.containers.values() for mount in each.mounts), here)
     root = Path(os.path.commonpath([here, *sources, *_keep_nearby([str(folder.resolve())], here)]))
-    paths = {file for source in set(sources) for file in _list_files(source, here)}
+    paths = {file for source in dict.fromkeys(sources) for file in _list_files(source, here)}
     files = {os.path.relpath(file, here): file for file in sorted(paths)}
     # Beside the test and above it, commands leave logs and reports, which must not count as a change of the code.
     code = {name: file for name, file in files.items() if file.suffix == ".py" or not here.is_relative_to(file.parent)}

@@ -14,7 +14,7 @@ from typing import Any, Final
 import pytest
 
 from upheld.cli.listing import LISTS
-from upheld.harness.faults import FAULTS
+from upheld.harness.faults import ALL_FAULTS
 from upheld.harness.faults.partitions import SHAPES, Cut, Shape, with_clients
 from upheld.harness.plan import Fault, Phases, PlannedOperation
 from upheld.harness.randomness import SeededRng, stream
@@ -155,7 +155,7 @@ def test_under_a_shape_those_can_talk_whom_it_lets_talk_and_no_others(name: str,
 
 def test_the_shapes_are_listed_beside_the_kinds_of_fault_each_with_a_sentence() -> None:
     rows = LISTS["faults"]([])
-    assert {row["fault"] for row in rows} == {*FAULTS, "restart"} | {f"partition: {shape.name}" for shape in SHAPES}
+    assert {row["fault"] for row in rows} == set(ALL_FAULTS) | {f"partition: {shape.name}" for shape in SHAPES}
     assert all(row["does"] for row in rows)
 
 
