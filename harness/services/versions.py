@@ -39,13 +39,13 @@ def _digest_once(file: Path, _stamp: object) -> str:
     return digest_file(file)
 
 
-def stamp_of(file: Path) -> tuple[int, int] | None:
+def stamp_of(file: Path) -> tuple[int, ...] | None:
     """Return a value that changes whenever the file does, or None if it is missing."""
     try:
         status = file.stat()
     except OSError:
         return None
-    return status.st_ino, status.st_ctime_ns
+    return status.st_ino, status.st_size, status.st_ctime_ns
 
 
 def digest_file(file: Path) -> str:
