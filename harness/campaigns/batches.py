@@ -21,6 +21,7 @@ from ...usercode.ownership import display_path
 from ...usercode.sources import IMPORTED
 from .campaign import Campaign
 from .executors import Job, SeedResult
+from .failures import confirm_shrunk
 from .late_work import LONG_WAIT_TIMEOUT_FACTOR
 from .results_file import Line, ResultsFile
 from .run_group import RunGroup, RunResult
@@ -78,7 +79,9 @@ class SeedBatch:
         campaign = self.campaign
         if finished.lost or not campaign.needs_long_wait(finished.result, is_next=is_next):
             return None
-        return partial(campaign.prepare_group().result, campaign.open_claims)
+        if campaign.has_late_work:  # this run is probably late too, so shrinking it would be in vain
+            return partial(campaign.prepare_group().result, campaign.open_claims)
+        return partial(confirm_shrunk, campaign.prepare_group(), campaign.open_claims, finished.result)
 
 
 class PlanBatch:

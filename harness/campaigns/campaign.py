@@ -90,6 +90,7 @@ class Campaign(CampaignState):
         search: The coverage-guided search, which tracks the specification states that the runs visited.
         extended_for: What the campaign still lacked when it went on beyond the required runs, longest awaited first.
         is_over: Whether further seeds are ignored.
+        has_late_work: Whether the `eventually` of some seed has held only in the long wait.
         turn_size: The number of seeds for which a timed campaign has time in its next round.
         failure_store: The store for which workers return the originals of new failures, or None if none are saved.
     """
@@ -123,7 +124,7 @@ class Campaign(CampaignState):
         self.failure_store: Store | None = None
         self._submitted = 0
         self._killed = 0
-        self._has_late_work = False
+        self.has_late_work = False
         self._refuted_kinds: set[tuple[str, str]] = set()  # with their claims; of seeds alone, also if they are known
         self._uncounted: list[UncountedRun] = []
 
@@ -203,7 +204,7 @@ class Campaign(CampaignState):
         Unless it `is_next`, a seed before it may yet confirm its failure, so False is not final.
         """
         overdue = {(claim, summary.kind) for claim, summary in _list_verdicts(result) if summary.is_overdue}
-        if self._has_late_work:
+        if self.has_late_work:
             return bool(overdue)
         return is_next and not overdue <= self._refuted_kinds
 
@@ -276,7 +277,7 @@ class Campaign(CampaignState):
         self.totals.count_run(result)
         for claim, summary in _list_verdicts(result):
             if any(each.code == LATE for each in summary.entries):
-                self._has_late_work = True
+                self.has_late_work = True
             if summary.word == "refuted":
                 self._refuted_kinds.add((claim, summary.kind))
         self._submitted = max(self._submitted, self.totals.taken)

@@ -9,7 +9,8 @@ then. Such a failure is *provisional*, because a replica may only be late. It is
 extended to the real deadline, and if it passes then, the search goes on from the last one that does not.
 
 An overdue `eventually` (see `late_work`) is provisional too. Its long wait costs far more, so only the result of the
-search is confirmed, and if that was merely late, the search ends with the last failure that was not.
+search is confirmed, and if that was merely late, the search ends with the last failure that was not. A short search
+precedes even the first long wait (`shrink_and_confirm`), so that most failures need only one.
 """
 
 from __future__ import annotations
@@ -18,7 +19,9 @@ from bisect import bisect_left
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cache
-from typing import Final, NamedTuple
+from typing import Final
+
+import msgspec
 
 from ...checkers.verdict import Undecided
 from ..plan import Plan
@@ -36,16 +39,12 @@ from .source import describe_executables
 CONFIRMATION_REPLAYS: Final = 20
 """A long search confirms its provisional failure after this many replays, so that a stop loses little."""
 
+EARLY_REPLAYS_MAX: Final = 16
+"""The replays before the first long wait. They delay the report of the failure, but suffice for a run of trials."""
 
-class _Confirmed(NamedTuple):
-    """A failure at the real deadline, and whether its run has a full trace."""
 
-    failure: Failure
-    is_traced: bool
-
-    def as_step(self, replays: int) -> ShrinkStep:
-        result = ShrinkResult(self.failure.plan, self.failure.run, replays)
-        return ShrinkStep(result, replays, is_traced=self.is_traced)
+def _as_step(failure: Failure, replays: int) -> ShrinkStep:
+    return ShrinkStep(ShrinkResult(failure.plan, failure.run, replays), replays)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -80,10 +79,33 @@ class ServiceReproduction(Reproduction):
         else:
             yield from self._shrink_exactly(start or self.require_failure(run), plan)
 
+    def shrink_and_confirm(self, overdue: Run) -> Run | None:
+        """Shrink an overdue run briefly, and return the result with the long wait, or None unless that fails too.
+
+        If the search is complete, the plan expects its run, so `minimize` leaves it as it is.
+        """
+        smallest = self._unconfirmed.judge(overdue)
+        if smallest is None:  # only an extension of the run is overdue
+            return None
+        search, _ = self._unconfirmed.begin_search(smallest, overdue.plan)
+        for failure in self._search_steps(search):
+            if failure.plan.seed != overdue.plan.seed:  # the result is saved under this seed
+                break
+            smallest = failure
+            if search.replays > EARLY_REPLAYS_MAX:
+                break
+        confirmed = self.confirm(smallest.run)
+        if confirmed is None:
+            return None
+        run = confirmed.run
+        if search.is_complete:
+            return replace(run, plan=msgspec.structs.replace(run.plan, expect=self.expected(run)))
+        return run
+
     def repeat(self, plan: Plan, step: ShrinkStep, *, is_last: bool) -> Run:
         """Run the service again only if the last run lacks its full trace. Check a final one in a fresh process."""
         earlier = step.result.run
-        needs_trace = is_last and not step.is_traced
+        needs_trace = is_last and not earlier.has_full_trace
         run = self.group.run(plan, trace="full") if needs_trace else replace(earlier, plan=plan)
         if step.is_final and LONG_WAIT in plan.settings and run.digest == earlier.digest:
             short = self.group.run(without_long_wait(plan), trace="full")  # the wait is not worth another check
@@ -112,7 +134,7 @@ class ServiceReproduction(Reproduction):
         accepted = [search.failure]
 
         @cache
-        def confirm(index: int) -> _Confirmed | None:
+        def confirm(index: int) -> Failure | None:
             return real.confirm(accepted[index].run)
 
         confirmed_after = 0
@@ -124,18 +146,17 @@ class ServiceReproduction(Reproduction):
                 confirmed_after = search.replays
                 if (confirmed := confirm(len(accepted) - 1)) is None:
                     break
-                yield confirmed.as_step(search.replays)
+                yield _as_step(confirmed, search.replays)
 
         last = len(accepted) - 1
         if confirmed := confirm(last):
-            yield confirmed.as_step(search.replays)._replace(is_final=True, is_complete=search.is_complete)
+            yield _as_step(confirmed, search.replays)._replace(is_final=True, is_complete=search.is_complete)
             return
         first_passing = bisect_left(range(last), True, key=lambda index: confirm(index) is None)
         confirmed = confirm(first_passing - 1) if first_passing else None
-        real_start = confirmed.failure if confirmed else self.require_failure(first_run)
+        real_start = confirmed or self.require_failure(first_run)
         if needs_long_wait and self.limits_work:
-            last_lost = confirmed or _Confirmed(real_start, is_traced=False)
-            yield last_lost.as_step(search.replays)._replace(is_final=True)
+            yield _as_step(real_start, search.replays)._replace(is_final=True)
         else:
             yield from self._shrink_exactly(real_start, first_run.plan, search.replays)
 
@@ -154,7 +175,7 @@ class ServiceReproduction(Reproduction):
         prop = replace(self.prop, checker=lambda evidence: checker(with_early_deadline(evidence)))
         return replace(self._unconfirmed, prop=prop)
 
-    def confirm(self, run: Run) -> _Confirmed | None:
+    def confirm(self, run: Run) -> Failure | None:
         """Extend a run to the real deadline. The extension has a full trace, so that it can be saved as it is."""
         verdict = self.group.check(self.prop, run)
         traced = []
@@ -162,11 +183,8 @@ class ServiceReproduction(Reproduction):
             traced.append(self.group.run(extend_for(run.plan, verdict, is_service=True), trace="full"))
         elif is_overdue(verdict):
             traced.append(self.group.run(with_long_wait(run.plan), trace="full"))
-        decided, _ = self.group.decide(self.prop, run, list(traced))
-        failure = self.judge(decided)
-        if failure is None:
-            return None
-        return _Confirmed(failure, is_traced=any(decided is each for each in traced))
+        decided, _ = self.group.decide(self.prop, run, traced)
+        return self.judge(decided)
 
     def choose_weights(self) -> Weights:
         return EXECUTABLE_MACHINES if describe_executables(self.group.origin) else SERVICE_MACHINES

@@ -16,7 +16,7 @@ from .windows import without_gaps
 
 
 def keep_one_trial(failure: Failure) -> Proposals:
-    """Keep the last trial that the counterexample cites, or else remove trials by delta debugging."""
+    """Find one trial that fails by bisecting those that the counterexample cites, or else use delta debugging."""
     plan = failure.plan
     if len(plan.faults) < 2 or not all(map(step_of, plan.faults)):
         return
@@ -25,8 +25,16 @@ def keep_one_trial(failure: Failure) -> Proposals:
     plan_with = partial(_with_trials, failure, trials)
     cited_ns = [each.planned.at_ns for each in failure.select_calls("counterexample")]
     suspects = [trial for trial in trials if any(_contains(trial, at_ns) for at_ns in cited_ns)]
-    if not (suspects and (yield plan_with(suspects[-1:]))):
-        yield from ddmin(trials, plan_with)
+    suspects = suspects or trials
+    kept = trials
+    while len(suspects) > 1:
+        middle = len(suspects) // 2
+        if (yield plan_with(suspects[:middle])):
+            kept = suspects = suspects[:middle]
+        else:
+            suspects = suspects[middle:]  # these are not tried together, since one trial is the usual cause
+    if suspects != kept and not (yield plan_with(suspects)):
+        yield from ddmin(kept, plan_with)
 
 
 def _with_trials(failure: Failure, trials: Sequence[Span], kept: Sequence[Span]) -> Plan:

@@ -120,7 +120,7 @@ def test_only_the_smallest_candidate_waits_for_the_deadline():
     assert [each.argument for each in step.result.plan.operations] == [3, 5]
     assert [each for each in plans if each.phases.final_ns - each.phases.heal_ns >= DEADLINE_NS] == [step.result.plan]
     assert len(set(map(write_plan, plans))) == len(plans)
-    assert step.is_traced
+    assert step.result.run.has_full_trace
 
 
 @pytest.mark.parametrize("lost", [1, 2, 4])
