@@ -6,7 +6,8 @@ import os
 import re
 import shlex
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
 from itertools import count, pairwise
 from typing import Final
 
@@ -37,6 +38,8 @@ _NOT_LITERAL: Final = ("-", "{", "$", "`", "***")
 _SWITCH_VALUES: Final = frozenset({"0", "1", "no", "yes", "false", "true"})
 """The values of an option such as ALLOW_EMPTY_PASSWORD."""
 
+type _Variables = tuple[tuple[str, str], ...]
+
 _in_commands: Final[list[str]] = []
 _on_machines: Final[dict[tuple[str, str], None]] = {}
 
@@ -53,17 +56,24 @@ def note_variable(name: str, value: str) -> None:
         _on_machines[name, value] = None
 
 
-def list_noted_variables() -> tuple[tuple[str, str], ...]:
+def list_noted_variables() -> _Variables:
     """Return the variables of machines that hold a secret, for another process to note."""
     return tuple(_on_machines)
 
 
-def find_secrets() -> dict[str, str]:
+def find_secrets() -> Mapping[str, str]:
     """Return the secrets by name. That of a password inside a variable, such as a URL, is `VARIABLE.1`."""
-    variables = dict(sorted(os.environ.items()))
+    return _search(tuple(os.environ.items()), tuple(_on_machines), tuple(sys.argv), tuple(_in_commands))
+
+
+@lru_cache(maxsize=1)  # a full trace asks for each message that it splits
+def _search(
+    environment: _Variables, on_machines: _Variables, arguments: tuple[str, ...], in_commands: tuple[str, ...]
+) -> Mapping[str, str]:
+    variables = dict(sorted(environment))
     variables.pop("PYTEST_CURRENT_TEST", None)  # it names a test
     secrets = {name: value for name, value in variables.items() if value and _is_secret_name(name)}
-    for number, (name, value) in enumerate(_on_machines, 1):
+    for number, (name, value) in enumerate(on_machines, 1):
         if variables.get(name) == value:
             continue
         # The plain name is preferred, because the user can set it for a replay.
@@ -75,7 +85,7 @@ def find_secrets() -> dict[str, str]:
         for number, password in enumerate(_find_passwords(value), 1):
             secrets[f"{name}.{number}"] = password
     names = (PASSWORD_VARIABLE if number == 1 else f"{PASSWORD_VARIABLE}_{number}" for number in count(1))
-    for password in (*_find_in_words(sys.argv), *_in_commands):
+    for password in (*_find_in_words(arguments), *in_commands):
         if password not in secrets.values():
             secrets[next(name for name in names if name not in secrets)] = password
     return secrets
