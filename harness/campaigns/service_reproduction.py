@@ -9,8 +9,8 @@ then. Such a failure is *provisional*, because a replica may only be late. It is
 extended to the real deadline, and if it passes then, the search goes on from the last one that does not.
 
 An overdue `eventually` (see `late_work`) is provisional too. Its long wait costs far more, so only the result of the
-search is confirmed, and if that was merely late, the search ends with the last failure that was not. A short search
-precedes even the first long wait (`shrink_and_confirm`), so that most failures need only one.
+search is confirmed, and if that was merely late, the search ends with the last failure that was not. A run of trials
+shrinks in a few replays, so it does that even before its first long wait (`shrink_and_confirm`), and needs no second.
 """
 
 from __future__ import annotations
@@ -31,6 +31,7 @@ from ..shrinking.failure import Failure, with_early_deadline
 from ..shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES
 from ..shrinking.shrink import ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
+from ..styles import STEPS
 from .determinism import check_replay
 from .late_work import LONG_WAIT, is_overdue, with_long_wait, without_long_wait
 from .reproduction import Reproduction, ShrinkStep
@@ -40,7 +41,7 @@ CONFIRMATION_REPLAYS: Final = 20
 """A long search confirms its provisional failure after this many replays, so that a stop loses little."""
 
 EARLY_REPLAYS_MAX: Final = 16
-"""The replays before the first long wait. They delay the report of the failure, but suffice for a run of trials."""
+"""The limit on the replays before the first long wait, which delay the report of the failure."""
 
 
 def _as_step(failure: Failure, replays: int) -> ShrinkStep:
@@ -80,10 +81,12 @@ class ServiceReproduction(Reproduction):
             yield from self._shrink_exactly(start or self.require_failure(run), plan)
 
     def shrink_and_confirm(self, overdue: Run) -> Run | None:
-        """Shrink an overdue run briefly, and return the result with the long wait, or None unless that fails too.
+        """Shrink an overdue run of trials, and return the result with the long wait, or None unless that fails too.
 
         If the search is complete, the plan expects its run, so `minimize` leaves it as it is.
         """
+        if overdue.plan.style != STEPS:  # a random plan takes dozens of replays, which may cost more than the wait
+            return None
         smallest = self._unconfirmed.judge(overdue)
         if smallest is None:  # only an extension of the run is overdue
             return None
