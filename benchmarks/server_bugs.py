@@ -239,7 +239,7 @@ STORES = {
         f"{PUBLISHED}/dramatiq_service.py",
         bugs=["207"],
         has_own_faults=True,
-        packages={"207": "dramatiq==1.5.0 redis==3.5.3", CORRECT: "dramatiq==1.6.0 redis==3.5.3"},
+        packages={"207": "dramatiq==1.5.0 redis==5.0.8", CORRECT: "dramatiq==1.6.0 redis==3.5.3"},
     ),
     "app-celery": Store(
         f"{PUBLISHED}/celery_service.py",

@@ -41,7 +41,7 @@ BUGS = {
     "dramatiq-207": Bug(
         "dramatiq", "1.5.0", "1.6.0", "dramatiq_service.py", "dramatiq_service.py",
         "the worker sends no more mail", ("Exception in thread", "in post_process_message", "in ack"),
-        ("redis==3.5.3",),
+        ("redis==5.0.8",),
     ),
     "celery-8030": Bug(
         "kombu", "5.3.7", "5.4.0", "celery_service.py", "celery_service.py",
