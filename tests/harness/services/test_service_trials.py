@@ -10,6 +10,7 @@ import msgspec
 import pytest
 
 from upheld import Service
+from upheld.checkers.minimal import run_proposals
 from upheld.claims.naming import find_system
 from upheld.claims.services import steps as step_evidence
 from upheld.claims.services.loading import _build
@@ -23,6 +24,7 @@ from upheld.harness.services.plans.planner import Planner
 from upheld.harness.services.plans.probing import ServiceTiming
 from upheld.harness.services.plans.steps import Action, Step, StepList
 from upheld.harness.services.plans.trials import TRIALS_PER_RUN, list_trials
+from upheld.harness.shrinking.trials import keep_one_trial
 from upheld.harness.simulator.checks import check_plan
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.styles import STEPS, draw_plan
@@ -119,6 +121,31 @@ def test_a_call_shares_its_key_only_with_its_rival(draw):
         rivals = [(fault.armed_ns, "n3", True)] if fault.fault == "reply-held" else []
         assert calls == [(fault.armed_ns, "n2", False), *rivals]
     assert len({each.argument for each in plan.operations}) == len(plan.operations)
+
+
+def shrink_trials(plan, causes):
+    """Return the keys of each candidate, for a failure that cites no call and needs the trials with these keys."""
+    tried = []
+
+    def fails(candidate):
+        tried.append({each.key for each in candidate.operations})
+        return causes <= tried[-1]
+
+    failure = SimpleNamespace(plan=plan, select_calls=lambda _: [], is_about_property=True)
+    run_proposals(keep_one_trial(failure), fails)
+    return tried
+
+
+@pytest.mark.parametrize("number", range(1, TRIALS_PER_RUN + 1))
+def test_the_failing_trial_is_found_by_bisection(draw, number):
+    tried = shrink_trials(draw(0), {f"k{number}"})
+    assert {f"k{number}"} in tried
+    assert len(tried) <= 5
+
+
+def test_a_failure_that_needs_two_trials_keeps_both(draw):
+    causes = {"k2", "k11"}
+    assert [keys for keys in shrink_trials(draw(0), causes) if causes <= keys][-1] == causes
 
 
 def test_a_model_gets_unique_values_and_final_reads_of_the_written_keys(draw):
