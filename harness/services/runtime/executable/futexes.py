@@ -10,7 +10,7 @@ from typing import Final
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.memory_maps import identify_shared
 from ..linux.process import PROCESS
-from ..linux.waits import NEVER, Wait, read_deadline
+from ..linux.waits import NEVER, Wait, never_ready, read_deadline
 from .frames import RESTART
 from .tasks import TASKS, Thread
 
@@ -31,8 +31,8 @@ OWNER_DIED: Final = 1 << 30
 OWNER_BITS: Final = OWNER_DIED - 1
 ROBUST_MUTEXES_MAX: Final = 2048
 
-_waiters: Final[dict[Thread, tuple[Hashable, int]]] = {}
-"""The futex and the bitset of each waiting thread, oldest first."""
+_queues: Final[dict[Hashable, list[Thread]]] = {}
+"""The waiting threads of each futex that has any, oldest first."""
 
 
 def _identify(address: int, operation: int = 0) -> Hashable:
@@ -45,35 +45,56 @@ def _read(address: int) -> int:
 
 
 def _list_waiters(futex: Hashable, bitset: int = ALL_BITS) -> list[Thread]:
-    return [thread for thread, (awaited, bits) in _waiters.items() if awaited == futex and bits & bitset]
+    return [thread for thread in _queues.get(futex, ()) if thread.futex_bitset & bitset]
+
+
+def _enqueue(thread: Thread, futex: Hashable) -> None:
+    thread.futex = futex
+    _queues.setdefault(futex, []).append(thread)
+
+
+def _dequeue(thread: Thread) -> bool:
+    """Take a thread out of the queue of its futex, and return whether it was in one."""
+    if thread.futex is None:
+        return False
+    queue = _queues[thread.futex]
+    queue.remove(thread)
+    if not queue:
+        del _queues[thread.futex]
+    thread.futex = None
+    return True
 
 
 def _wake(futex: Hashable, limit: int, bitset: int = ALL_BITS) -> int:
     woken = _list_waiters(futex, bitset)[:limit]
     for thread in woken:
-        del _waiters[thread]
+        _dequeue(thread)
+        thread.until_ns = 0
     return len(woken)
 
 
 def _wait(futex: Hashable, bitset: int, until_ns: int) -> Wait:
+    """Return a wait that `_wake` ends. Most threads of a server are in one, so the scheduler does not poll them."""
     thread = TASKS.current
-    _waiters[thread] = futex, bitset
+    thread.futex_bitset = bitset
+    _enqueue(thread, futex)
 
     def finish() -> int:
-        return -ETIMEDOUT if _waiters.pop(thread, None) else 0
+        return -ETIMEDOUT if _dequeue(thread) else 0
 
     def on_signal() -> int:
-        del _waiters[thread]
+        if not _dequeue(thread):  # it was woken first
+            return 0
         return RESTART if until_ns == NEVER else -EINTR
 
-    return Wait(lambda: thread not in _waiters, finish, until_ns, on_signal=on_signal)
+    return Wait(never_ready, finish, until_ns, on_signal=on_signal)
 
 
 def _requeue(futex: Hashable, target: Hashable, limit: int) -> int:
     moved = _list_waiters(futex)[:limit]
     for thread in moved:
-        _, bitset = _waiters.pop(thread)
-        _waiters[thread] = target, bitset
+        _dequeue(thread)
+        _enqueue(thread, target)
     return len(moved)
 
 
@@ -114,7 +135,7 @@ def _set_robust_list(address: int) -> None:
 
 def release_futexes(thread: Thread) -> None:
     """Wake those that wait for the end of a thread of the running process, or for its robust mutexes."""
-    _waiters.pop(thread, None)
+    _dequeue(thread)
     with suppress(OSError):  # the thread may have unmapped its own stack
         for address in _list_robust_mutexes(thread.robust_list):
             state = _read(address)

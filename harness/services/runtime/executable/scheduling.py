@@ -164,7 +164,7 @@ def _list_ready() -> list[Thread]:
         thread
         for thread in TASKS.threads
         if thread.until_ns <= now_ns
-        or thread.is_ready()
+        or (thread.is_ready is not never_ready and thread.is_ready())  # the call costs more than the comparison
         or ((thread.pending or thread.process.pending) and is_interrupted(thread))
     ]
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from errno import ESRCH
 from itertools import count
 from signal import SIG_DFL
@@ -107,6 +107,7 @@ class Thread:
         blocked: What that call waits for, or None.
         held_file: The file that this call keeps open because it has waited for it, or None.
         is_ready, until_ns: It can run once the function returns true, or from that time on.
+        futex, futex_bitset: The futex in whose queue it waits, or None, and the bitset of that wait.
         busy_rounds: How often it has had to let time pass since it last waited.
         mask: The signals that it blocks.
         saved_mask: Its own mask while a call has replaced it, or None.
@@ -131,6 +132,8 @@ class Thread:
         self.held_file: OpenFile | None = None
         self.is_ready: Callable[[], object] = never_ready
         self.until_ns = 0
+        self.futex: Hashable | None = None
+        self.futex_bitset = 0
         self.busy_rounds = 0
         self.mask = 0
         self.saved_mask: int | None = None
