@@ -1,6 +1,7 @@
 """The protocol of `stub.c`, and the signal frame in which it holds the registers of the running thread.
 
-A frame is a `ucontext_t`, a `siginfo_t` and the floating-point registers, whose size depends on the processor.
+A frame is a `ucontext_t`, a `siginfo_t` and the floating-point registers, whose size depends on the processor. It
+travels with each request, and back if it has changed, which costs much less than access to the process's memory.
 """
 
 from __future__ import annotations
@@ -10,8 +11,9 @@ from _socket import CMSG_SPACE
 from typing import Final
 
 from ..link import LINK
-from ..linux.process import PROCESS, REPLIES, ServerEnded
-from ..originals import socket
+from ..linux.process import PROCESS, REPLIES, REQUEST, RETURN, ServerEnded
+from ..linux.waits import CLOCK
+from ..originals import read, socket, write
 
 # The requests other than system calls, and the replies that `linux.process` does not have.
 BOOT: Final = 1 << 32
@@ -44,6 +46,11 @@ INFO: Final = 304
 
 WORD: Final = struct.Struct("q")
 DESCRIPTOR_PAIR: Final = struct.Struct("ii")
+REQUEST_HEADER: Final = struct.Struct("qq")
+"""The number and the time of a request. Its six arguments follow."""
+
+REPLY: Final = struct.Struct("6q16x")
+"""The reply that lets a thread continue, with the whole size of `struct reply`."""
 
 
 class Frame(bytearray):
@@ -68,20 +75,53 @@ class Stub:
 
     def __init__(self) -> None:
         self.frame_address = 0
-        self.frame_bytes = 0
+        self._request_bytes = 0
+        self._frame = b""
+        self._is_frame_changed = False
 
     def start(self) -> None:
         self.frame_address, end = PROCESS.unpack("PP", PROCESS.scratch)
-        self.frame_bytes = end - self.frame_address
+        self._frame = PROCESS.read(self.frame_address, end - self.frame_address)
+        self._request_bytes = REQUEST.size + len(self._frame)
+
+    def require_alive(self) -> None:
+        """Raise `ServerEnded` if the real process was killed."""
+        if not PROCESS.read(self.frame_address, 1):
+            raise ServerEnded
 
     def read_frame(self) -> Frame:
-        frame = Frame(PROCESS.read(self.frame_address, self.frame_bytes))
-        if not frame:
-            raise ServerEnded
-        return frame
+        return Frame(self._frame)
 
     def write_frame(self, frame: Frame) -> None:
-        PROCESS.write(self.frame_address, bytes(frame))
+        self._frame = bytes(frame)
+        self._is_frame_changed = True
+
+    def swap_frame(self, frame: bytes) -> bytes:
+        """Replace the frame, and return the old one."""
+        old = self._frame
+        self._frame = frame
+        self._is_frame_changed = True
+        return old
+
+    def resume(self, result: int, thread_pointer: int) -> bytes:
+        """Let the program continue with the result of its call, or `KEEP`, and return its next request."""
+        kind = RETURN
+        if result == KEEP:
+            kind = RESUME
+            result = 0
+        reply = REPLY.pack(kind, result, CLOCK.now_ns, LINK.wall_offset_ns, LINK.uptime_ns, thread_pointer)
+        if self._is_frame_changed:
+            reply += self._frame
+            self._is_frame_changed = False
+        try:
+            write(PROCESS.connection, reply)
+            request = read(PROCESS.connection, self._request_bytes)
+        except OSError:
+            raise ServerEnded from None
+        if not request:
+            raise ServerEnded
+        self._frame = request[REQUEST.size :]
+        return request
 
     def fork(self) -> tuple[int, int]:
         """Copy the real process, and return the descriptors of the child's connection and memory."""

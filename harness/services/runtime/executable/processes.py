@@ -55,13 +55,14 @@ def _clone(flags: int, stack: int = 0, parent_address: int = 0, child_address: i
     number = next(TASKS.ids)
     process = parent.process if form == THREAD else _copy_process(number, borrows_memory=form == VFORK)
     child = TASKS.add_thread(number, process, parent.name)
-    child.frame = STUB.read_frame()
     child.pointer = pointer if flags & CLONE_SETTLS else parent.pointer
     child.mask = parent.mask
     child.affinity = parent.affinity
     child.policy = parent.policy
+    frame = STUB.read_frame()
     if stack:
-        child.frame.set(RSP, stack)
+        frame.set(RSP, stack)
+    child.frame = bytes(frame)
     if form != THREAD:
         child.signal_stack = parent.signal_stack
     if flags & CLONE_CHILD_CLEARTID:

@@ -49,7 +49,7 @@ static long scratch[512];
 static long now_ns, wall_offset_ns, uptime_ns, cpu_ns, thread_pointer, readings;
 static bool is_forked;
 
-// Linux saves the program's registers at this place of `stack` for every signal.
+// Linux saves the program's registers from this place of `stack` to its end, for every signal.
 static ucontext_t *frame;
 
 #pragma GCC visibility push(hidden)
@@ -135,9 +135,13 @@ static void ask(long number, greg_t *registers) {
         {registers[REG_RDI], registers[REG_RSI], registers[REG_RDX], registers[REG_R10], registers[REG_R8], registers[REG_R9]},
     };
     struct reply reply;
-    CALL(write, MACHINE, &request, sizeof request, 0);
+    // A request is followed by the frame. So is a reply that changes it, as for another thread or a signal.
+    struct iovec whole_frame = {frame, stack + sizeof stack - (char *)frame};
+    struct iovec sent[] = {{&request, sizeof request}, whole_frame};
+    struct iovec received[] = {{&reply, sizeof reply}, whole_frame};
+    CALL(writev, MACHINE, sent, 2, 0);
     do {
-        if (CALL(read, MACHINE, &reply, sizeof reply, 0) <= 0) quit();
+        if (CALL(readv, MACHINE, received, 2, 0) <= 0) quit();
         if (reply.kind == EXECUTE) execute(reply.number, reply.arguments);
         if (reply.kind == FORK) fork_process();
     } while (reply.kind != RETURN && reply.kind != RESUME);

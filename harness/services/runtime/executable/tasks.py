@@ -15,7 +15,7 @@ from ..linux.resources import Resources
 from ..linux.system import USER_ID
 from ..linux.waits import never_ready
 from ..network.descriptors import os_error
-from .frames import STUB, Frame
+from .frames import STUB
 
 INIT_ID: Final = 1
 """The parent of the first process and of orphans."""
@@ -124,7 +124,7 @@ class Thread:
         self.id = number
         self.process = process
         self.name = name
-        self.frame = Frame()
+        self.frame = b""
         self.pointer = 0
         self.call = ""
         self.arguments: tuple[int, ...] = ()
@@ -190,14 +190,12 @@ class Tasks:
     def switch(self, thread: Thread) -> None:
         old = self.current.process
         new = thread.process
-        if old.status is None:
-            self.current.frame = STUB.read_frame()
+        self.current.frame = STUB.swap_frame(thread.frame)
         if new is not old:
             old.resources.switch_to(new.resources)
             PROCESS.connection = new.connection
             PROCESS.memory = new.memory
         self.current = thread
-        STUB.write_frame(thread.frame)
 
     def find_thread(self, number: int) -> Thread:
         """Return the thread with this id, or the current one for 0."""
