@@ -20,7 +20,7 @@ from ..linux import controls, messages, socket_options  # noqa: F401  # they reg
 from ..linux.descriptors import CLOSE_ON_EXEC, DESCRIPTORS_MAX, TABLE
 from ..linux.dispatch import EXECUTABLE, decode, perform
 from ..linux.polling import POLL_ENTRY
-from ..linux.process import PROCESS, Blocked
+from ..linux.process import PROCESS, Blocked, Connection
 from ..linux.sockets import lookup_socket
 from ..linux.table import NAMES, NUMBERS
 from ..linux.waits import CLOCK, MILLISECOND_NS, NEVER, SECOND_NS, Wait
@@ -49,7 +49,7 @@ def take_over(info: int, context: int) -> None:
     """Answer the machine's first `socket` call, and trap the others from now on. Other programs need no such filter."""
     note_machine_dependence("opens a socket in C")
     PROCESS.runtime = EXECUTABLE
-    PROCESS.memory = real_open("/proc/self/mem", os.O_RDWR)
+    PROCESS.connection = Connection(memory=real_open("/proc/self/mem", os.O_RDWR))
     if_simulated = seccomp.when_at_least(seccomp.FIRST_ARGUMENT, DESCRIPTOR_MIN, seccomp.TRAP) + seccomp.ALLOW
     rules = {NUMBERS[name]: if_simulated for name in ON_DESCRIPTORS}
     rules[NUMBERS["poll"]] = seccomp.TRAP  # a filter cannot read its descriptors

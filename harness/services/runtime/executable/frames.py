@@ -11,7 +11,7 @@ from _socket import CMSG_SPACE
 from typing import Final
 
 from ..link import LINK
-from ..linux.process import PROCESS, REPLIES, REQUEST, RETURN, ServerEnded
+from ..linux.process import PROCESS, REPLIES, REQUEST, RETURN, Connection, ServerEnded
 from ..linux.waits import CLOCK
 from ..originals import read, socket, write
 
@@ -45,7 +45,8 @@ MASK: Final = 296
 INFO: Final = 304
 
 WORD: Final = struct.Struct("q")
-DESCRIPTOR_PAIR: Final = struct.Struct("ii")
+DESCRIPTORS: Final = struct.Struct("4i")
+REQUEST_BYTES_MAX: Final = 1 << 16
 REQUEST_HEADER: Final = struct.Struct("qq")
 """The number and the time of a request. Its six arguments follow."""
 
@@ -71,18 +72,29 @@ class Frame(bytearray):
 
 
 class Stub:
-    """The stub of the running process. The frame has the same place in all processes."""
+    """The stub of the running process. The frame has the same place in all processes.
+
+    Attributes:
+        first_connection: That of the first real process, which is the real parent of all others.
+    """
 
     def __init__(self) -> None:
+        self.first_connection = Connection()
         self.frame_address = 0
         self._request_bytes = 0
         self._frame = b""
         self._is_frame_changed = False
 
     def start(self) -> None:
-        self.frame_address, end = PROCESS.unpack("PP", PROCESS.scratch)
-        self._frame = PROCESS.read(self.frame_address, end - self.frame_address)
-        self._request_bytes = REQUEST.size + len(self._frame)
+        """Take over the stub's new connection, and wait for its first frame."""
+        self.first_connection = _receive_connection()
+        PROCESS.connection = self.first_connection
+        request = read(PROCESS.connection.requests, REQUEST_BYTES_MAX)
+        if not request:
+            raise ServerEnded
+        self._request_bytes = len(request)
+        self._frame = request[REQUEST.size :]
+        (self.frame_address,) = PROCESS.unpack("P", PROCESS.scratch)
 
     def require_alive(self) -> None:
         """Raise `ServerEnded` if the real process was killed."""
@@ -114,8 +126,8 @@ class Stub:
             reply += self._frame
             self._is_frame_changed = False
         try:
-            write(PROCESS.connection, reply)
-            request = read(PROCESS.connection, self._request_bytes)
+            write(PROCESS.connection.replies, reply)
+            request = read(PROCESS.connection.requests, self._request_bytes)
         except OSError:
             raise ServerEnded from None
         if not request:
@@ -123,19 +135,23 @@ class Stub:
         self._frame = request[REQUEST.size :]
         return request
 
-    def fork(self) -> tuple[int, int]:
-        """Copy the real process, and return the descriptors of the child's connection and memory."""
-        connection = socket(fileno=PROCESS.connection)
-        try:
-            connection.setblocking(True)
-            connection.send(REPLIES[1].pack(FORK))
-            ancillary = connection.recvmsg(1, CMSG_SPACE(DESCRIPTOR_PAIR.size))[1]
-        finally:
-            connection.detach()
-        rights = b"".join(data for _, _, data in ancillary)
-        if len(rights) != DESCRIPTOR_PAIR.size:
-            LINK.end("refused", "the server could not fork; check this computer's limits on processes and open files")
-        return DESCRIPTOR_PAIR.unpack(rights)
+    def fork(self) -> Connection:
+        """Copy the real process, and return the connection to the child."""
+        write(PROCESS.connection.replies, REPLIES[1].pack(FORK))
+        return _receive_connection()
+
+
+def _receive_connection() -> Connection:
+    channel = socket(fileno=PROCESS.connection.socket)
+    try:
+        channel.setblocking(True)
+        ancillary = channel.recvmsg(1, CMSG_SPACE(DESCRIPTORS.size))[1]
+    finally:
+        channel.detach()
+    rights = b"".join(data for _, _, data in ancillary)
+    if len(rights) != DESCRIPTORS.size:
+        LINK.end("refused", "the server could not fork; check this computer's limits on processes and open files")
+    return Connection(*DESCRIPTORS.unpack(rights))
 
 
 STUB: Final = Stub()

@@ -37,7 +37,7 @@ _queues: Final[dict[Hashable, list[Thread]]] = {}
 
 def _identify(address: int, operation: int = 0) -> Hashable:
     shared = None if operation & PRIVATE else identify_shared(address)
-    return shared or (PROCESS.memory, address)
+    return shared or (PROCESS.connection.memory, address)
 
 
 def _read(address: int) -> int:

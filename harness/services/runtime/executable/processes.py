@@ -8,7 +8,6 @@ from errno import ECHILD, EINVAL
 from signal import SIG_IGN, SIGCHLD
 from typing import Final, NoReturn
 
-from ..link import LINK
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS, Blocked, ServerEnded
 from ..linux.waits import never_ready
@@ -85,8 +84,8 @@ def _clone(flags: int, stack: int = 0, parent_address: int = 0, child_address: i
 
 def _copy_process(number: int, *, borrows_memory: bool) -> Process:
     parent = TASKS.current.process
-    connection, memory = (parent.connection, parent.memory) if borrows_memory else STUB.fork()
-    child = Process(number, connection, memory, parent.resources.fork(number))
+    connection = parent.connection if borrows_memory else STUB.fork()
+    child = Process(number, connection, parent.resources.fork(number))
     child.borrows_memory = borrows_memory
     child.parent = parent
     child.group = parent.group
@@ -131,7 +130,7 @@ def remove_thread(thread: Thread) -> None:
 
 def shares_memory(process: Process) -> bool:
     """Return whether another process runs in the same real one, which happens only during `vfork`."""
-    return any(each.process is not process and each.process.memory == process.memory for each in TASKS.threads)
+    return any(each.process is not process and each.process.connection is process.connection for each in TASKS.threads)
 
 
 def end_process(status: int) -> NoReturn:
@@ -141,12 +140,12 @@ def end_process(status: int) -> NoReturn:
     process.status = status
     for thread in list(process.threads):
         remove_thread(thread)
-    is_real_parent = process.memory in LINK.passed_descriptors  # all other real processes would end with it
+    is_real_parent = process.connection is STUB.first_connection  # all other real processes would end with it
     if not is_real_parent and not shares_memory(process):
         with suppress(ServerEnded):
             PROCESS.execute("exit_group", 0)
-        os.close(process.connection)
-        os.close(process.memory)
+        for descriptor in process.connection:
+            os.close(descriptor)
     process.resources.release()
 
     for child in process.children:

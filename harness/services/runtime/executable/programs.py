@@ -185,9 +185,8 @@ def _reset_process(thread: Thread) -> None:
             remove_thread(other)
     release_futexes(thread)
     if shares_memory(process):
-        process.connection, process.memory = STUB.fork()
+        process.connection = STUB.fork()
         PROCESS.connection = process.connection
-        PROCESS.memory = process.memory
     process.borrows_memory = False
     process.failure = None
 

@@ -22,8 +22,10 @@
 enum : long { BOOT = 1L << 32, EXECUTED, SPIN, FAULT, FOREIGN_CALL, STUCK };
 enum { RETURN, RESUME, EXECUTE, FORK };
 
+// The descriptors of the connection. Its messages go through two pipes, since a socket costs half as much again.
+enum { MACHINE, REQUESTS, REPLIES };
+
 enum {
-    MACHINE = 0,  // the descriptor of the connection
     SECOND_NS = 1000000000,
     TICK_NS = 200,        // the time that reading a clock takes, so that a loop on the clock ends
     READINGS_MAX = 2000,  // after so many without another call, other threads may run
@@ -91,19 +93,25 @@ static void quit() {
 
 // Sends the machine a new connection and access to this process's memory. Returns whether that worked.
 static bool reconnect() {
-    int pair[2];
+    int pair[2], requests[2], replies[2];
     int memory = CALL(open, "/proc/self/mem", O_RDWR, 0, 0);
     if (memory < 0 || CALL(socketpair, AF_UNIX, SOCK_SEQPACKET, 0, pair)) return false;
+    if (CALL(pipe, requests, 0, 0, 0) || CALL(pipe, replies, 0, 0, 0)) return false;
     struct {
         size_t size;
-        int level, type, descriptors[2];
-    } rights = {sizeof rights, SOL_SOCKET, SCM_RIGHTS, {pair[0], memory}};
+        int level, type, descriptors[4];
+    } rights = {sizeof rights, SOL_SOCKET, SCM_RIGHTS, {pair[0], requests[0], replies[1], memory}};
     struct iovec byte = {scratch, 1};
     struct msghdr message = {.msg_iov = &byte, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
     if (CALL(sendmsg, MACHINE, &message, 0, 0) < 0) return false;
     CALL(dup2, pair[1], MACHINE, 0, 0);
-    CALL(close, pair[0], 0, 0, 0);
-    CALL(close, pair[1], 0, 0, 0);
+    CALL(dup2, requests[1], REQUESTS, 0, 0);
+    CALL(dup2, replies[0], REPLIES, 0, 0);
+    for (int end = 0; end < 2; end++) {
+        CALL(close, pair[end], 0, 0, 0);
+        CALL(close, requests[end], 0, 0, 0);
+        CALL(close, replies[end], 0, 0, 0);
+    }
     CALL(close, memory, 0, 0, 0);
     return true;
 }
@@ -124,7 +132,7 @@ static void fork_process() {
 static void execute(long number, const long *arguments) {
     long result = real_call(number, arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]);
     struct request request = {EXECUTED, now_ns, {result, result < 0 ? -result : 0}};
-    CALL(write, MACHINE, &request, sizeof request, 0);
+    CALL(write, REQUESTS, &request, sizeof request, 0);
 }
 
 // Sends a request, and obeys the machine until it lets a thread continue. That may be another thread.
@@ -139,9 +147,9 @@ static void ask(long number, greg_t *registers) {
     struct iovec whole_frame = {frame, stack + sizeof stack - (char *)frame};
     struct iovec sent[] = {{&request, sizeof request}, whole_frame};
     struct iovec received[] = {{&reply, sizeof reply}, whole_frame};
-    CALL(writev, MACHINE, sent, 2, 0);
+    CALL(writev, REQUESTS, sent, 2, 0);
     do {
-        if (CALL(readv, MACHINE, received, 2, 0) <= 0) quit();
+        if (CALL(readv, REPLIES, received, 2, 0) <= 0) quit();
         if (reply.kind == EXECUTE) execute(reply.number, reply.arguments);
         if (reply.kind == FORK) fork_process();
     } while (reply.kind != RETURN && reply.kind != RESUME);
@@ -275,13 +283,20 @@ static void on_call(const siginfo_t *info, greg_t *registers) {
     }
 }
 
+// Tells the machine that calls are trapped, and lets it load the program.
+static void boot(ucontext_t *context) {
+    frame = context;
+    scratch[0] = (long)frame;
+    struct request request = {BOOT, .arguments = {(long)scratch}};
+    CALL(write, MACHINE, &request, sizeof request, 0);
+    if (!reconnect()) quit();
+    ask(BOOT, context->uc_mcontext.gregs);
+}
+
 static void on_signal(int signal, siginfo_t *info, ucontext_t *context) {
     greg_t *registers = context->uc_mcontext.gregs;
     if (!frame) {
-        frame = context;
-        scratch[0] = (long)frame;
-        scratch[1] = (long)(stack + sizeof stack);
-        ask(BOOT, registers);
+        boot(context);
     } else if (signal == SIGQUIT) {  // from the watchdog
         ask(STUCK, registers);
     } else if (info->si_code <= SI_USER) {  // a real process sent it, so the program must not be blamed
@@ -338,6 +353,6 @@ static void trap_calls() {
     catch_signals();
     trap_calls();
     // The first trapped call never returns, because the machine replaces its registers with those of the program.
-    __asm__ volatile("syscall" : : "a"(SYS_getpid), "D"(scratch) : "rcx", "r11", "memory");
+    __asm__ volatile("syscall" : : "a"(SYS_getpid) : "rcx", "r11", "memory");
     quit();
 }

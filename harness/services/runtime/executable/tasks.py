@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from ..link import LINK
 from ..linux.descriptors import OpenFile
-from ..linux.process import PROCESS, Blocked
+from ..linux.process import PROCESS, Blocked, Connection
 from ..linux.resources import Resources
 from ..linux.system import USER_ID
 from ..linux.waits import never_ready
@@ -55,7 +55,7 @@ class Process:
     """A process of the server.
 
     Attributes:
-        connection, memory: The descriptors of its real process, which the child of `vfork` shares with its parent.
+        connection: The descriptors of its real process, which the child of `vfork` shares with its parent.
         borrows_memory: Whether it is such a child, and has not called `execve` yet.
         group, session: The ids of its process group and its session.
         children: Those that it has not waited for.
@@ -69,12 +69,11 @@ class Process:
         assertion: The message of a failed assertion that it has printed since any thread last asked for input, or "".
     """
 
-    def __init__(self, number: int, connection: int, memory: int, resources: Resources) -> None:
+    def __init__(self, number: int, connection: Connection, resources: Resources) -> None:
         self.id = number
         self.group = number
         self.session = INIT_ID
         self.connection = connection
-        self.memory = memory
         self.borrows_memory = False
         self.resources = resources
         self.parent: Process | None = None
@@ -177,7 +176,7 @@ class Tasks:
     def start(self, name: bytes) -> None:
         self.ids = count(FIRST_IDS[LINK.seed % len(FIRST_IDS)])
         number = next(self.ids)
-        self.first = Process(number, PROCESS.connection, PROCESS.memory, Resources(number))
+        self.first = Process(number, PROCESS.connection, Resources(number))
         self.processes.append(self.first)
         self.current = self.add_thread(number, self.first, name)
 
@@ -194,7 +193,6 @@ class Tasks:
         if new is not old:
             old.resources.switch_to(new.resources)
             PROCESS.connection = new.connection
-            PROCESS.memory = new.memory
         self.current = thread
 
     def find_thread(self, number: int) -> Thread:
