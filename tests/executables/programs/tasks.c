@@ -187,6 +187,19 @@ BEHAVIOR(a_futex_heeds_requeues_bitsets_and_counts) {
     CHECK(futex(&other_word, FUTEX_WAKE, INT_MAX, 0, 0, 0) == 2);
 }
 
+BEHAVIOR(a_woken_futex_wait_succeeds_despite_a_signal) {
+    on(SIGUSR1, record, 0);
+    pthread_t waiter = spawn(wait_on_word, (void *)1);
+    while (!futex(&word, FUTEX_WAKE, 1, 0, 0, 0)) usleep(1000);
+    pthread_kill(waiter, SIGUSR1);
+    CHECK(join(waiter) == 0);
+}
+
+BEHAVIOR(a_futex_wait_that_timed_out_is_not_woken) {
+    FAILS(futex(&word, FUTEX_WAIT, 0, (long)&(struct timespec){0, MS}, 0, 0), ETIMEDOUT);
+    CHECK(futex(&word, FUTEX_WAKE, 1, 0, 0, 0) == 0);
+}
+
 BEHAVIOR(a_shared_futex_may_have_two_addresses) {
     int file = open("shared", O_RDWR | O_CREAT, 0600);
     CHECK(!ftruncate(file, 4096));
