@@ -76,11 +76,13 @@ class Stub:
 
     Attributes:
         first_connection: That of the first real process, which is the real parent of all others.
+        clock_function: The address of the function behind the vDSO.
     """
 
     def __init__(self) -> None:
         self.first_connection = Connection()
         self.frame_address = 0
+        self.clock_function = 0
         self._request_bytes = 0
         self._frame = b""
         self._is_frame_changed = False
@@ -94,7 +96,7 @@ class Stub:
             raise ServerEnded
         self._request_bytes = len(request)
         self._frame = request[REQUEST.size :]
-        (self.frame_address,) = PROCESS.unpack("P", PROCESS.scratch)
+        self.frame_address, self.clock_function = PROCESS.unpack("PP", PROCESS.scratch)
 
     def require_alive(self) -> None:
         """Raise `ServerEnded` if the real process was killed."""

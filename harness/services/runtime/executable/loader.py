@@ -1,4 +1,4 @@
-"""Loads an ELF executable as Linux would, but at fixed addresses, with a seeded AT_RANDOM, and without a vDSO."""
+"""Loads an ELF executable as Linux would, but at fixed addresses, with a seeded AT_RANDOM and its own vDSO."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from ..linux.system import STACK_BYTES, USER_ID
 from ..paths import path_of
 from .clocks import TICKS_PER_SECOND
 from .frames import REGISTERS, RSP, STUB, WORD
+from .vdso import VDSO_ADDRESS
 
 STACK_GAP_BYTES: Final = 1 << 20
 """The unmapped space below the stack, which turns an overflow into a fault."""
@@ -121,6 +122,7 @@ def load(launch: Launch, name: str, given_path: str, variables: Sequence[str]) -
         *(23, 0),  # AT_SECURE
         *(25, stack.push(os.urandom(RANDOM_BYTES))),  # AT_RANDOM
         *(31, path_address),  # AT_EXECFN
+        *(33, VDSO_ADDRESS),  # AT_SYSINFO_EHDR
         *(0, 0),  # AT_NULL
     ]
     vector = [len(words), *texts[: len(words)], 0, *texts[len(words) :], 0, *auxiliary]

@@ -184,10 +184,8 @@ static long read_clock(int clock, long address) {
     return is_cpu_clock ? store_time(address, cpu_ns, 1) : -EINVAL;
 }
 
-// Performs the call if it reads a clock, and returns whether it does. These are too frequent to forward.
-static bool answer_clock(int number, greg_t *registers) {
-    long first = registers[REG_RDI];
-    long second = registers[REG_RSI];
+// Performs a call that reads a clock. These are too frequent to forward.
+static long answer_clock(int number, long first, long second) {
     long wall_ns = now_ns + wall_offset_ns;
     long result = 0;
     if (number == SYS_clock_gettime) {
@@ -195,14 +193,11 @@ static bool answer_clock(int number, greg_t *registers) {
     } else if (number == SYS_gettimeofday) {
         if (first) result = store_time(first, wall_ns, 1000);
         if (second && !store(second, 0)) result = -EFAULT;  // the time zone
-    } else if (number == SYS_time) {
+    } else {
         result = wall_ns / SECOND_NS;
         if (first && !store(first, result)) result = -EFAULT;
-    } else {
-        return false;
     }
-    registers[REG_RAX] = result;
-    return true;
+    return result;
 }
 
 // Hides what differs between runs: the number of the core, random numbers, and transactions, which interrupts abort.
@@ -248,10 +243,27 @@ static bool skip_instruction(greg_t *registers, const char *bytes) {
     return true;
 }
 
-static void count_reading(greg_t *registers) {
+static void tick() {
     now_ns += TICK_NS;
     cpu_ns += TICK_NS;
-    if (++readings > READINGS_MAX) ask(SPIN, registers);
+    readings++;
+}
+
+static void count_reading(greg_t *registers) {
+    tick();
+    if (readings > READINGS_MAX) ask(SPIN, registers);
+}
+
+// The function behind the vDSO, which runs on the program's stack. Other threads can run only in a trapped call.
+static long answer_clock_without_trap(long first, long second, int number) {
+    long result;
+    if (readings < READINGS_MAX) {
+        result = answer_clock(number, first, second);
+        tick();
+    } else {
+        __asm__ volatile("syscall" : "=a"(result) : "a"((long)number), "D"(first), "S"(second) : "rcx", "r11", "memory");
+    }
+    return result;
 }
 
 static void on_protection_fault(greg_t *registers) {
@@ -274,12 +286,14 @@ static void on_protection_fault(greg_t *registers) {
 }
 
 static void on_call(const siginfo_t *info, greg_t *registers) {
+    int number = info->si_syscall;
     if (info->si_arch != AUDIT_ARCH_X86_64) {
         ask(FOREIGN_CALL, registers);
-    } else if (answer_clock(info->si_syscall, registers)) {
+    } else if (number == SYS_clock_gettime || number == SYS_gettimeofday || number == SYS_time) {
+        registers[REG_RAX] = answer_clock(number, registers[REG_RDI], registers[REG_RSI]);
         count_reading(registers);
     } else {
-        ask(info->si_syscall, registers);
+        ask(number, registers);
     }
 }
 
@@ -287,6 +301,7 @@ static void on_call(const siginfo_t *info, greg_t *registers) {
 static void boot(ucontext_t *context) {
     frame = context;
     scratch[0] = (long)frame;
+    scratch[1] = (long)answer_clock_without_trap;
     struct request request = {BOOT, .arguments = {(long)scratch}};
     CALL(write, MACHINE, &request, sizeof request, 0);
     if (!reconnect()) quit();
@@ -301,9 +316,10 @@ static void on_signal(int signal, siginfo_t *info, ucontext_t *context) {
         ask(STUCK, registers);
     } else if (info->si_code <= SI_USER) {  // a real process sent it, so the program must not be blamed
         quit();
-    } else if (context != frame) {  // the stub itself has faulted
-        if (registers[REG_RIP] != (greg_t)store) quit();
+    } else if (registers[REG_RIP] == (greg_t)store) {
         registers[REG_RIP] = (greg_t)store_failed;
+    } else if (context != frame) {  // the stub itself has faulted
+        quit();
     } else if (signal == SIGSYS) {
         on_call(info, registers);
     } else if (signal == SIGSEGV && info->si_code == SI_KERNEL) {
