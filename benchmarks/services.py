@@ -6,6 +6,8 @@ With `--imports numpy`, it instead compares the CPU time of `upheld run` on a sm
 With `--other ENV/bin/python`, it compares that time with another installed release, for that service and for aiohttp.
 With `--redis`, it compares the CPU time of a run of one Redis with that of the small service.
 With `--shop`, it compares a run of the shop on PostgreSQL with one of Redis. That needs psycopg and SQLAlchemy.
+With `--threaded`, it measures three nodes of etcd and of ZooKeeper, also against `--other`; see threaded_servers.py.
+With `--directed`, it counts the runs of a prebuilt Go server that find a bug of two threads; see directed_runs.py.
 """
 
 from __future__ import annotations
@@ -137,17 +139,11 @@ def compare_releases(other: Path, runs: int, repeats: int) -> None:
             print(f"{service.name}: {this_s:.1f} CPU s for {runs} runs, {this_s / other_s:.2f} times the other release")
 
 
-def tree_cpu_s() -> float:
-    """Return the CPU time so far of this process and its descendants, whether they still run or were waited for."""
-    import psutil  # noqa: PLC0415  # every machine imports this file
-
-    processes = [psutil.Process(), *psutil.Process().children(recursive=True)]
-    return sum(sum(each.cpu_times()[:4]) for each in processes)
-
-
 def run_cpu_s(origin: str, nodes: int, seed: int) -> float:
     """Return the CPU time of a run with `FAULTS`, without measuring the service or checking the run."""
-    from upheld.claims.registry import open_registry  # noqa: PLC0415  # every machine imports this file
+    from threaded_servers import tree_cpu_s  # noqa: PLC0415  # every machine imports this file
+
+    from upheld.claims.registry import open_registry  # noqa: PLC0415
 
     system = open_registry([origin]).system(origin)
     plan = upheld.generate_plan(system, workload="service", profile=FAULTS, nodes=nodes, seed=seed)
@@ -188,7 +184,20 @@ def main() -> None:
     parser.add_argument("--repeats", type=int, default=3, help="commands for each median, with --imports or --other")
     parser.add_argument("--redis", action="store_true", help="compare the runs of Redis and kv.py, for --seeds")
     parser.add_argument("--shop", action="store_true", help="compare the runs of the shop and Redis, for --seeds")
+    parser.add_argument("--threaded", action="store_true", help="measure etcd and ZooKeeper, for --seeds")
+    parser.add_argument("--directed", type=int, nargs="?", const=200, metavar="RUNS", help="look for a hidden bug")
     options = parser.parse_args()
+    sys.path.append(str(CHECKOUT / "benchmarks"))
+    if options.threaded:
+        from threaded_servers import SERVERS, compare_servers  # noqa: PLC0415  # every machine imports this file
+
+        compare_servers(SERVERS, options.seeds, options.other)
+        return
+    if options.directed:
+        from directed_runs import count_refuted  # noqa: PLC0415  # every machine imports this file
+
+        count_refuted(options.directed)
+        return
     if options.shop:
         compare_shop(options.seeds)
         return

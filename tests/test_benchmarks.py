@@ -29,6 +29,8 @@ PRINTS = {
     "verify_cost.py --help": "--repeat",
     "command_cost.py --help": "--repeat",
     "server_bugs.py --help": "--cpu-max",
+    "threaded_servers.py --help": "--at-least",
+    "directed_runs.py --help": "--runs",
     "edit_loop.py --help": "--broken-bin",
     "scripts.py --help": "--steps",
 }
