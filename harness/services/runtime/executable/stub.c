@@ -256,12 +256,12 @@ static void count_reading(greg_t *registers) {
 
 // The function behind the vDSO, which runs on the program's stack. Other threads can run only in a trapped call.
 static long answer_clock_without_trap(long first, long second, int number) {
-    long result;
+    long result = number;
     if (readings < READINGS_MAX) {
         result = answer_clock(number, first, second);
         tick();
     } else {
-        __asm__ volatile("syscall" : "=a"(result) : "a"((long)number), "D"(first), "S"(second) : "rcx", "r11", "memory");
+        __asm__ volatile("syscall" : "+a"(result) : "D"(first), "S"(second) : "rcx", "r11", "memory");
     }
     return result;
 }
