@@ -1,6 +1,7 @@
 """The protocol of `stub.c`, and the signal frame in which it holds the registers of the running thread.
 
-A frame is a `ucontext_t`, a `siginfo_t` and the floating-point registers, whose size depends on the processor.
+A frame is a `ucontext_t`, a `siginfo_t` and the floating-point registers, whose size depends on the processor. It
+travels with each request, and back if it has changed, which costs much less than access to the process's memory.
 """
 
 from __future__ import annotations
@@ -10,8 +11,9 @@ from _socket import CMSG_SPACE
 from typing import Final
 
 from ..link import LINK
-from ..linux.process import PROCESS, REPLIES, ServerEnded
-from ..originals import socket
+from ..linux.process import PROCESS, REPLIES, REQUEST, RETURN, Connection, ServerEnded
+from ..linux.waits import CLOCK
+from ..originals import read, socket, write
 
 # The requests other than system calls, and the replies that `linux.process` does not have.
 BOOT: Final = 1 << 32
@@ -43,7 +45,13 @@ MASK: Final = 296
 INFO: Final = 304
 
 WORD: Final = struct.Struct("q")
-DESCRIPTOR_PAIR: Final = struct.Struct("ii")
+DESCRIPTORS: Final = struct.Struct("4i")
+REQUEST_BYTES_MAX: Final = 1 << 16
+REQUEST_HEADER: Final = struct.Struct("qq")
+"""The number and the time of a request. Its six arguments follow."""
+
+REPLY: Final = struct.Struct("6q16x")
+"""The reply that lets a thread continue, with the whole size of `struct reply`."""
 
 
 class Frame(bytearray):
@@ -64,38 +72,88 @@ class Frame(bytearray):
 
 
 class Stub:
-    """The stub of the running process. The frame has the same place in all processes."""
+    """The stub of the running process. The frame has the same place in all processes.
+
+    Attributes:
+        first_connection: That of the first real process, which is the real parent of all others.
+        clock_function: The address of the function behind the vDSO.
+    """
 
     def __init__(self) -> None:
+        self.first_connection = Connection()
         self.frame_address = 0
-        self.frame_bytes = 0
+        self.clock_function = 0
+        self._request_bytes = 0
+        self._frame = b""
+        self._is_frame_changed = False
 
     def start(self) -> None:
-        self.frame_address, end = PROCESS.unpack("PP", PROCESS.scratch)
-        self.frame_bytes = end - self.frame_address
+        """Take over the stub's new connection, and wait for its first frame."""
+        self.first_connection = _receive_connection()
+        PROCESS.connection = self.first_connection
+        request = read(PROCESS.connection.requests, REQUEST_BYTES_MAX)
+        if not request:
+            raise ServerEnded
+        self._request_bytes = len(request)
+        self._frame = request[REQUEST.size :]
+        self.frame_address, self.clock_function = PROCESS.unpack("PP", PROCESS.scratch)
+
+    def require_alive(self) -> None:
+        """Raise `ServerEnded` if the real process was killed."""
+        if not PROCESS.read(self.frame_address, 1):
+            raise ServerEnded
 
     def read_frame(self) -> Frame:
-        frame = Frame(PROCESS.read(self.frame_address, self.frame_bytes))
-        if not frame:
-            raise ServerEnded
-        return frame
+        return Frame(self._frame)
 
     def write_frame(self, frame: Frame) -> None:
-        PROCESS.write(self.frame_address, bytes(frame))
+        self._frame = bytes(frame)
+        self._is_frame_changed = True
 
-    def fork(self) -> tuple[int, int]:
-        """Copy the real process, and return the descriptors of the child's connection and memory."""
-        connection = socket(fileno=PROCESS.connection)
+    def swap_frame(self, frame: bytes) -> bytes:
+        """Replace the frame, and return the old one."""
+        old = self._frame
+        self._frame = frame
+        self._is_frame_changed = True
+        return old
+
+    def resume(self, result: int, thread_pointer: int) -> bytes:
+        """Let the program continue with the result of its call, or `KEEP`, and return its next request."""
+        kind = RETURN
+        if result == KEEP:
+            kind = RESUME
+            result = 0
+        reply = REPLY.pack(kind, result, CLOCK.now_ns, LINK.wall_offset_ns, LINK.uptime_ns, thread_pointer)
+        if self._is_frame_changed:
+            reply += self._frame
+            self._is_frame_changed = False
         try:
-            connection.setblocking(True)
-            connection.send(REPLIES[1].pack(FORK))
-            ancillary = connection.recvmsg(1, CMSG_SPACE(DESCRIPTOR_PAIR.size))[1]
-        finally:
-            connection.detach()
-        rights = b"".join(data for _, _, data in ancillary)
-        if len(rights) != DESCRIPTOR_PAIR.size:
-            LINK.end("refused", "the server could not fork; check this computer's limits on processes and open files")
-        return DESCRIPTOR_PAIR.unpack(rights)
+            write(PROCESS.connection.replies, reply)
+            request = read(PROCESS.connection.requests, self._request_bytes)
+        except OSError:
+            raise ServerEnded from None
+        if not request:
+            raise ServerEnded
+        self._frame = request[REQUEST.size :]
+        return request
+
+    def fork(self) -> Connection:
+        """Copy the real process, and return the connection to the child."""
+        write(PROCESS.connection.replies, REPLIES[1].pack(FORK))
+        return _receive_connection()
+
+
+def _receive_connection() -> Connection:
+    channel = socket(fileno=PROCESS.connection.socket)
+    try:
+        channel.setblocking(True)
+        ancillary = channel.recvmsg(1, CMSG_SPACE(DESCRIPTORS.size))[1]
+    finally:
+        channel.detach()
+    rights = b"".join(data for _, _, data in ancillary)
+    if len(rights) != DESCRIPTORS.size:
+        LINK.end("refused", "the server could not fork; check this computer's limits on processes and open files")
+    return Connection(*DESCRIPTORS.unpack(rights))
 
 
 STUB: Final = Stub()

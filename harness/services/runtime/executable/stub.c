@@ -22,8 +22,10 @@
 enum : long { BOOT = 1L << 32, EXECUTED, SPIN, FAULT, FOREIGN_CALL, STUCK };
 enum { RETURN, RESUME, EXECUTE, FORK };
 
+// The descriptors of the connection. Its messages go through two pipes, since a socket costs half as much again.
+enum { MACHINE, REQUESTS, REPLIES };
+
 enum {
-    MACHINE = 0,  // the descriptor of the connection
     SECOND_NS = 1000000000,
     TICK_NS = 200,        // the time that reading a clock takes, so that a loop on the clock ends
     READINGS_MAX = 2000,  // after so many without another call, other threads may run
@@ -49,7 +51,7 @@ static long scratch[512];
 static long now_ns, wall_offset_ns, uptime_ns, cpu_ns, thread_pointer, readings;
 static bool is_forked;
 
-// Linux saves the program's registers at this place of `stack` for every signal.
+// Linux saves the program's registers from this place of `stack` to its end, for every signal.
 static ucontext_t *frame;
 
 #pragma GCC visibility push(hidden)
@@ -91,19 +93,25 @@ static void quit() {
 
 // Sends the machine a new connection and access to this process's memory. Returns whether that worked.
 static bool reconnect() {
-    int pair[2];
+    int pair[2], requests[2], replies[2];
     int memory = CALL(open, "/proc/self/mem", O_RDWR, 0, 0);
     if (memory < 0 || CALL(socketpair, AF_UNIX, SOCK_SEQPACKET, 0, pair)) return false;
+    if (CALL(pipe, requests, 0, 0, 0) || CALL(pipe, replies, 0, 0, 0)) return false;
     struct {
         size_t size;
-        int level, type, descriptors[2];
-    } rights = {sizeof rights, SOL_SOCKET, SCM_RIGHTS, {pair[0], memory}};
+        int level, type, descriptors[4];
+    } rights = {sizeof rights, SOL_SOCKET, SCM_RIGHTS, {pair[0], requests[0], replies[1], memory}};
     struct iovec byte = {scratch, 1};
     struct msghdr message = {.msg_iov = &byte, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
     if (CALL(sendmsg, MACHINE, &message, 0, 0) < 0) return false;
     CALL(dup2, pair[1], MACHINE, 0, 0);
-    CALL(close, pair[0], 0, 0, 0);
-    CALL(close, pair[1], 0, 0, 0);
+    CALL(dup2, requests[1], REQUESTS, 0, 0);
+    CALL(dup2, replies[0], REPLIES, 0, 0);
+    for (int end = 0; end < 2; end++) {
+        CALL(close, pair[end], 0, 0, 0);
+        CALL(close, requests[end], 0, 0, 0);
+        CALL(close, replies[end], 0, 0, 0);
+    }
     CALL(close, memory, 0, 0, 0);
     return true;
 }
@@ -124,7 +132,7 @@ static void fork_process() {
 static void execute(long number, const long *arguments) {
     long result = real_call(number, arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]);
     struct request request = {EXECUTED, now_ns, {result, result < 0 ? -result : 0}};
-    CALL(write, MACHINE, &request, sizeof request, 0);
+    CALL(write, REQUESTS, &request, sizeof request, 0);
 }
 
 // Sends a request, and obeys the machine until it lets a thread continue. That may be another thread.
@@ -135,9 +143,13 @@ static void ask(long number, greg_t *registers) {
         {registers[REG_RDI], registers[REG_RSI], registers[REG_RDX], registers[REG_R10], registers[REG_R8], registers[REG_R9]},
     };
     struct reply reply;
-    CALL(write, MACHINE, &request, sizeof request, 0);
+    // A request is followed by the frame. So is a reply that changes it, as for another thread or a signal.
+    struct iovec whole_frame = {frame, stack + sizeof stack - (char *)frame};
+    struct iovec sent[] = {{&request, sizeof request}, whole_frame};
+    struct iovec received[] = {{&reply, sizeof reply}, whole_frame};
+    CALL(writev, REQUESTS, sent, 2, 0);
     do {
-        if (CALL(read, MACHINE, &reply, sizeof reply, 0) <= 0) quit();
+        if (CALL(readv, REPLIES, received, 2, 0) <= 0) quit();
         if (reply.kind == EXECUTE) execute(reply.number, reply.arguments);
         if (reply.kind == FORK) fork_process();
     } while (reply.kind != RETURN && reply.kind != RESUME);
@@ -172,10 +184,8 @@ static long read_clock(int clock, long address) {
     return is_cpu_clock ? store_time(address, cpu_ns, 1) : -EINVAL;
 }
 
-// Performs the call if it reads a clock, and returns whether it does. These are too frequent to forward.
-static bool answer_clock(int number, greg_t *registers) {
-    long first = registers[REG_RDI];
-    long second = registers[REG_RSI];
+// Performs a call that reads a clock. These are too frequent to forward.
+static long answer_clock(int number, long first, long second) {
     long wall_ns = now_ns + wall_offset_ns;
     long result = 0;
     if (number == SYS_clock_gettime) {
@@ -183,14 +193,11 @@ static bool answer_clock(int number, greg_t *registers) {
     } else if (number == SYS_gettimeofday) {
         if (first) result = store_time(first, wall_ns, 1000);
         if (second && !store(second, 0)) result = -EFAULT;  // the time zone
-    } else if (number == SYS_time) {
+    } else {
         result = wall_ns / SECOND_NS;
         if (first && !store(first, result)) result = -EFAULT;
-    } else {
-        return false;
     }
-    registers[REG_RAX] = result;
-    return true;
+    return result;
 }
 
 // Hides what differs between runs: the number of the core, random numbers, and transactions, which interrupts abort.
@@ -236,10 +243,27 @@ static bool skip_instruction(greg_t *registers, const char *bytes) {
     return true;
 }
 
-static void count_reading(greg_t *registers) {
+static void tick() {
     now_ns += TICK_NS;
     cpu_ns += TICK_NS;
-    if (++readings > READINGS_MAX) ask(SPIN, registers);
+    readings++;
+}
+
+static void count_reading(greg_t *registers) {
+    tick();
+    if (readings > READINGS_MAX) ask(SPIN, registers);
+}
+
+// The function behind the vDSO, which runs on the program's stack. Other threads can run only in a trapped call.
+static long answer_clock_without_trap(long first, long second, int number) {
+    long result = number;
+    if (readings < READINGS_MAX) {
+        result = answer_clock(number, first, second);
+        tick();
+    } else {
+        __asm__ volatile("syscall" : "+a"(result) : "D"(first), "S"(second) : "rcx", "r11", "memory");
+    }
+    return result;
 }
 
 static void on_protection_fault(greg_t *registers) {
@@ -262,29 +286,40 @@ static void on_protection_fault(greg_t *registers) {
 }
 
 static void on_call(const siginfo_t *info, greg_t *registers) {
+    int number = info->si_syscall;
     if (info->si_arch != AUDIT_ARCH_X86_64) {
         ask(FOREIGN_CALL, registers);
-    } else if (answer_clock(info->si_syscall, registers)) {
+    } else if (number == SYS_clock_gettime || number == SYS_gettimeofday || number == SYS_time) {
+        registers[REG_RAX] = answer_clock(number, registers[REG_RDI], registers[REG_RSI]);
         count_reading(registers);
     } else {
-        ask(info->si_syscall, registers);
+        ask(number, registers);
     }
+}
+
+// Tells the machine that calls are trapped, and lets it load the program.
+static void boot(ucontext_t *context) {
+    frame = context;
+    scratch[0] = (long)frame;
+    scratch[1] = (long)answer_clock_without_trap;
+    struct request request = {BOOT, .arguments = {(long)scratch}};
+    CALL(write, MACHINE, &request, sizeof request, 0);
+    if (!reconnect()) quit();
+    ask(BOOT, context->uc_mcontext.gregs);
 }
 
 static void on_signal(int signal, siginfo_t *info, ucontext_t *context) {
     greg_t *registers = context->uc_mcontext.gregs;
     if (!frame) {
-        frame = context;
-        scratch[0] = (long)frame;
-        scratch[1] = (long)(stack + sizeof stack);
-        ask(BOOT, registers);
+        boot(context);
     } else if (signal == SIGQUIT) {  // from the watchdog
         ask(STUCK, registers);
     } else if (info->si_code <= SI_USER) {  // a real process sent it, so the program must not be blamed
         quit();
-    } else if (context != frame) {  // the stub itself has faulted
-        if (registers[REG_RIP] != (greg_t)store) quit();
+    } else if (registers[REG_RIP] == (greg_t)store) {
         registers[REG_RIP] = (greg_t)store_failed;
+    } else if (context != frame) {  // the stub itself has faulted
+        quit();
     } else if (signal == SIGSYS) {
         on_call(info, registers);
     } else if (signal == SIGSEGV && info->si_code == SI_KERNEL) {
@@ -334,6 +369,6 @@ static void trap_calls() {
     catch_signals();
     trap_calls();
     // The first trapped call never returns, because the machine replaces its registers with those of the program.
-    __asm__ volatile("syscall" : : "a"(SYS_getpid), "D"(scratch) : "rcx", "r11", "memory");
+    __asm__ volatile("syscall" : : "a"(SYS_getpid) : "rcx", "r11", "memory");
     quit();
 }

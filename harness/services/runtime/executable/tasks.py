@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from errno import ESRCH
 from itertools import count
 from signal import SIG_DFL
@@ -10,12 +10,12 @@ from typing import Final, NamedTuple
 
 from ..link import LINK
 from ..linux.descriptors import OpenFile
-from ..linux.process import PROCESS, Blocked
+from ..linux.process import PROCESS, Blocked, Connection
 from ..linux.resources import Resources
 from ..linux.system import USER_ID
 from ..linux.waits import never_ready
 from ..network.descriptors import os_error
-from .frames import STUB, Frame
+from .frames import STUB
 
 INIT_ID: Final = 1
 """The parent of the first process and of orphans."""
@@ -55,7 +55,7 @@ class Process:
     """A process of the server.
 
     Attributes:
-        connection, memory: The descriptors of its real process, which the child of `vfork` shares with its parent.
+        connection: The descriptors of its real process, which the child of `vfork` shares with its parent.
         borrows_memory: Whether it is such a child, and has not called `execve` yet.
         group, session: The ids of its process group and its session.
         children: Those that it has not waited for.
@@ -69,12 +69,11 @@ class Process:
         assertion: The message of a failed assertion that it has printed since any thread last asked for input, or "".
     """
 
-    def __init__(self, number: int, connection: int, memory: int, resources: Resources) -> None:
+    def __init__(self, number: int, connection: Connection, resources: Resources) -> None:
         self.id = number
         self.group = number
         self.session = INIT_ID
         self.connection = connection
-        self.memory = memory
         self.borrows_memory = False
         self.resources = resources
         self.parent: Process | None = None
@@ -107,6 +106,7 @@ class Thread:
         blocked: What that call waits for, or None.
         held_file: The file that this call keeps open because it has waited for it, or None.
         is_ready, until_ns: It can run once the function returns true, or from that time on.
+        futex, futex_bitset: The futex in whose queue it waits, or None, and the bitset of that wait.
         busy_rounds: How often it has had to let time pass since it last waited.
         mask: The signals that it blocks.
         saved_mask: Its own mask while a call has replaced it, or None.
@@ -123,7 +123,7 @@ class Thread:
         self.id = number
         self.process = process
         self.name = name
-        self.frame = Frame()
+        self.frame = b""
         self.pointer = 0
         self.call = ""
         self.arguments: tuple[int, ...] = ()
@@ -131,6 +131,8 @@ class Thread:
         self.held_file: OpenFile | None = None
         self.is_ready: Callable[[], object] = never_ready
         self.until_ns = 0
+        self.futex: Hashable | None = None
+        self.futex_bitset = 0
         self.busy_rounds = 0
         self.mask = 0
         self.saved_mask: int | None = None
@@ -174,7 +176,7 @@ class Tasks:
     def start(self, name: bytes) -> None:
         self.ids = count(FIRST_IDS[LINK.seed % len(FIRST_IDS)])
         number = next(self.ids)
-        self.first = Process(number, PROCESS.connection, PROCESS.memory, Resources(number))
+        self.first = Process(number, PROCESS.connection, Resources(number))
         self.processes.append(self.first)
         self.current = self.add_thread(number, self.first, name)
 
@@ -187,14 +189,11 @@ class Tasks:
     def switch(self, thread: Thread) -> None:
         old = self.current.process
         new = thread.process
-        if old.status is None:
-            self.current.frame = STUB.read_frame()
+        self.current.frame = STUB.swap_frame(thread.frame)
         if new is not old:
             old.resources.switch_to(new.resources)
             PROCESS.connection = new.connection
-            PROCESS.memory = new.memory
         self.current = thread
-        STUB.write_frame(thread.frame)
 
     def find_thread(self, number: int) -> Thread:
         """Return the thread with this id, or the current one for 0."""
