@@ -79,9 +79,11 @@ class SeedBatch:
         campaign = self.campaign
         if finished.lost or not campaign.needs_long_wait(finished.result, is_next=is_next):
             return None
-        if campaign.has_late_work:  # this run is probably late too, so shrinking it would be in vain
-            return partial(campaign.prepare_group().result, campaign.open_claims)
-        return partial(confirm_shrunk, campaign.prepare_group(), campaign.open_claims, finished.result)
+        group = campaign.prepare_group()
+        # Shrinking first saves nothing if the run is probably late, or if it is shrunk again as a distinct failure.
+        if finished.result.originals and not campaign.has_late_work and campaign.distinct is None:
+            return partial(confirm_shrunk, group, campaign.open_claims, finished.result)
+        return partial(group.result, campaign.open_claims)
 
 
 class PlanBatch:

@@ -10,7 +10,7 @@ extended to the real deadline, and if it passes then, the search goes on from th
 
 An overdue `eventually` (see `late_work`) is provisional too. Its long wait costs far more, so only the result of the
 search is confirmed, and if that was merely late, the search ends with the last failure that was not. A run of trials
-shrinks in a few replays, so it does that even before its first long wait (`shrink_and_confirm`), and needs no second.
+shrinks in a few replays. Doing that before its first long wait (`shrink_and_confirm`) usually saves the second.
 """
 
 from __future__ import annotations
@@ -48,6 +48,15 @@ def _as_step(failure: Failure, replays: int) -> ShrinkStep:
     return ShrinkStep(ShrinkResult(failure.plan, failure.run, replays), replays)
 
 
+def _has_needed_calls(smallest: Failure) -> bool:
+    """Return whether the function of a fully shrunk failure did not merely lack calls, as in "two jobs are done".
+
+    If a fault remains, the function holds for these calls without it. The fault must not have taken one of them away,
+    unless the failed assertion is about that call.
+    """
+    return bool(smallest.plan.faults) and all(call.is_ok or call.is_needed for call in smallest.calls)
+
+
 @dataclass(frozen=True, kw_only=True)
 class ServiceReproduction(Reproduction):
     """The predicate and the search for a service.
@@ -81,29 +90,28 @@ class ServiceReproduction(Reproduction):
             yield from self._shrink_exactly(start or self.require_failure(run), plan)
 
     def shrink_and_confirm(self, overdue: Run) -> Run | None:
-        """Shrink an overdue run of trials, and return the result with the long wait, or None unless that fails too.
+        """Shrink an overdue run of trials, and return the result with the long wait if that refutes the claim by itself.
 
-        If the search is complete, the plan expects its run, so `minimize` leaves it as it is.
+        Its plan expects that run, so `minimize` leaves it as it is.
         """
         if overdue.plan.style != STEPS:  # a random plan takes dozens of replays, which may cost more than the wait
             return None
-        smallest = self._unconfirmed.judge(overdue)
-        if smallest is None:  # only an extension of the run is overdue
+        start = self._unconfirmed.judge(overdue)
+        if start is None:  # only an extension of the run is overdue
             return None
-        search, _ = self._unconfirmed.begin_search(smallest, overdue.plan)
-        for failure in self._search_steps(search):
-            if failure.plan.seed != overdue.plan.seed:  # the result is saved under this seed
-                break
-            smallest = failure
+        search, _ = self._unconfirmed.begin_search(start, overdue.plan)
+        for _ in self._search_steps(search):
             if search.replays > EARLY_REPLAYS_MAX:
-                break
+                return None
+        smallest = search.failure
+        has_same_seed = smallest.plan.seed == overdue.plan.seed  # the result is saved under it
+        if not (search.is_complete and has_same_seed and _has_needed_calls(smallest)):
+            return None
         confirmed = self.confirm(smallest.run)
         if confirmed is None:
             return None
-        run = confirmed.run
-        if search.is_complete:
-            return replace(run, plan=msgspec.structs.replace(run.plan, expect=self.expected(run)))
-        return run
+        plan = msgspec.structs.replace(confirmed.plan, expect=self.expected(confirmed.run))
+        return replace(confirmed.run, plan=plan)
 
     def repeat(self, plan: Plan, step: ShrinkStep, *, is_last: bool) -> Run:
         """Run the service again only if the last run lacks its full trace. Check a final one in a fresh process."""

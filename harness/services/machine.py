@@ -127,7 +127,7 @@ class ServiceCall(_CallFields):
 
     Attributes:
         shared: The value that the service's `shared` has made for the key, or None if there is no such function. It
-            is no item of the tuple, which a client may send as it is.
+            is no item of the tuple, which a client may send as it is, so `_replace` leaves it out.
     """
 
     shared: Any = None

@@ -107,8 +107,7 @@ class Stub:
         return Frame(self._frame)
 
     def write_frame(self, frame: Frame) -> None:
-        self._frame = bytes(frame)
-        self._is_frame_changed = True
+        self.swap_frame(bytes(frame))
 
     def swap_frame(self, frame: bytes) -> bytes:
         """Replace the frame, and return the old one."""
@@ -152,7 +151,7 @@ def _receive_connection() -> Connection:
         channel.detach()
     rights = b"".join(data for _, _, data in ancillary)
     if len(rights) != DESCRIPTORS.size:
-        LINK.end("refused", "the server could not fork; check this computer's limits on processes and open files")
+        LINK.end("refused", "a process of the server could not start; check the limits on processes and open files")
     return Connection(*DESCRIPTORS.unpack(rights))
 
 

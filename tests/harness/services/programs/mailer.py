@@ -81,6 +81,10 @@ def is_posted(run):
             assert run.printed(f"posted {call.argument}"), f"letter {call.argument} is lost"  # lost
 
 
+def has_posted_two(run):
+    assert len(run.printed("posted")) >= 2
+
+
 def is_posted_once(run):
     for call in run.calls:
         assert len(run.printed(f"posted {call.argument}")) <= 1
@@ -322,6 +326,7 @@ def describe(arguments="spool", client=ask, **options):
 
 VOLATILE = describe("", eventually=is_posted)
 LATE = describe("spool late", eventually=is_posted)
+LATE_PAIR = describe("spool late", eventually=has_posted_two)
 LATE_AND_UNSYNCED = describe("spool late", eventually=is_posted, faults=DEFAULT_FAULTS)
 LATE_OR_LOST = describe("spool late mixed", eventually=is_posted)
 LATER_THAN_STATED = describe("spool late", eventually=is_posted, settings={"recovery_bound_ns": 20 * 10**9})
