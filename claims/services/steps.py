@@ -11,6 +11,7 @@ from ...checkers.grouping import group_by
 from ...harness.campaigns.features import RuleFeature, key_of
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults.steps import REPLY_HELD, REPLY_LOST, STEP
+from ...harness.services.diagnostics import ABANDONED
 from ...harness.services.plans.planner import Planner
 from ...harness.services.plans.steps import Step, StepList
 from ...harness.services.plans.trials import KILL, Trial, list_trials
@@ -24,10 +25,18 @@ NAMED_MAX: Final = 3
 
 
 def count_struck(evidence: Evidence) -> Counter[str]:
-    """Count the trials whose faults began in a run. A held reply has a rival only if a call started with it."""
+    """Count the trials whose faults began in a run.
+
+    A held reply has a rival only if a call started with it, and if the program still waited for the reply afterward.
+    """
     counts = Counter[str]()
-    for event in evidence.history.of("nemesis"):
-        if STEP not in event.extra:
+    struck = [event for event in evidence.history.of("nemesis") if STEP in event.extra]
+    abandoned = set()
+    for note in evidence.diagnostics:
+        if note.kind == ABANDONED:
+            abandoned.add(max(each.index for each in struck if each.action == REPLY_HELD and each.time <= note.time))
+    for event in struck:
+        if event.index in abandoned:
             continue
         calls = evidence.history.operations
         earlier = [each.action for each in calls if each.invocation < event.index]
@@ -77,10 +86,16 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
     remedy = "; raise --runs for the rest" * (len(runs) > len(group.trial_seeds))
     yield caveat(name=f"{counted(len(entries), 'step')}: {', '.join(counts)}{remedy}")
     if unreached := [each.name for each in entries if not each.count]:
-        others = len(unreached) - NAMED_MAX
-        yield caveat(name=f"no fault reached {', '.join(unreached[:NAMED_MAX])}" + f" and {others} more" * (others > 0))
+        yield caveat(name=f"no fault reached {_list_first(unreached)}")
+    if found.unlisted:
+        yield caveat(name=f"idle or varying requests got only the random search: {_list_first(found.unlisted)}")
     if found.gap:
         yield caveat(name=f"other steps got only the random search: {found.gap}")
+
+
+def _list_first(names: Sequence[str]) -> str:
+    others = len(names) - NAMED_MAX
+    return ", ".join(names[:NAMED_MAX]) + f" and {others} more" * (others > 0)
 
 
 def _has_struck(trial: Trial, uses: Mapping[str, int]) -> bool:

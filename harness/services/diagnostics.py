@@ -58,6 +58,9 @@ OPENED_DATABASE: Final = "opened-database"
 MADE_SHARED: Final = "made-shared"
 """A client has got the result of the service's `shared`, so the action of its call begins."""
 
+ABANDONED: Final = "abandoned"
+"""A fault has released a held reply, but the program had given up and closed the connection."""
+
 REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""
 

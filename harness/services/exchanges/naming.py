@@ -25,6 +25,9 @@ ID: Final = re.compile(
     r"|(?<![\w-])(?=[\w-]*[A-Z])(?=[\w-]*\d)[\w-]{20,}"  # a token
     r"|(?<![^\W_])(?!v\d\b)[^\W\d_]*\d[^\W_]*"  # a word with a digit, other than the version of an API
 )
+BASE64: Final = re.compile(r"(?<![\w+/-])(?=[\w+/-]*[A-Z])(?=[\w+/-]*\d)[\w+/-]{20,}=*")
+"""A token in a key of Redis. Unlike one in a path, it may contain slashes."""
+
 EMPTY: Final = re.compile(r"nil|\[\]|(?:[A-Z]+ )?0(?: 0| changed)?|no rows|\(NULL(?:, NULL)*\)|204\b.*")
 
 REDIS_SCRIPT: Final = re.compile(r"(?i)EVAL\w* (?:'.*?'|\S+) (?:0\b|\d+ (\S+))")
@@ -98,7 +101,7 @@ class StepNamer:
             if script := REDIS_SCRIPT.match(request.text):  # it is sent as text at first, and later as a digest
                 verb = "EVAL"
                 target = script[1] or ""
-            subject = target = ID.sub("?", target)
+            subject = target = ID.sub("?", BASE64.sub("?", target))
         if verb not in REDIS_SETUP:
             is_change = not request.is_read
             yield StepName(f"{verb} {target}".strip(), frozenset([subject]), is_change, is_change, has_data)

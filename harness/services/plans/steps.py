@@ -1,14 +1,16 @@
 """The probe run that lists the steps of each action of an application.
 
-The application is first left idle, and then gets two calls of each action, each with a new key and a window of time to
-itself. The steps of an action are those in both of its windows, whichever node made them. That includes the work after
-the response, and leaves out what only a first call does. What also happens when idle belongs to no call.
+The application is first left idle. Each action then gets two calls with new keys, and two more that use these keys again.
+Each call has a window of time to itself. The steps of an action are those in both windows of a pair, whichever node made
+them. That includes the work after the response, and leaves out what only a first call does. What also happens when idle
+belongs to no call.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
+from itertools import batched
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -47,6 +49,7 @@ class Step(NamedTuple):
         details: What it uses and changes.
         lines: The places in the user's code, the innermost first.
         is_shared: Whether the service's `shared` makes it, before the action begins.
+        needs_used_key: Whether only a second call with the same key makes it.
     """
 
     action: str
@@ -57,11 +60,14 @@ class Step(NamedTuple):
     details: StepName
     lines: tuple[str, ...] = ()
     is_shared: bool = False
+    needs_used_key: bool = False
 
     @property
     def label(self) -> str:
         """Its name in reports, such as `pay: UPDATE accounts #2`."""
         owner = "shared" if self.is_shared else self.action
+        if self.needs_used_key:
+            owner += " again"
         return f"{owner}: {self.name}" + f" #{self.k}" * (self.k > 1 and self.name != RESPONSE)
 
 
@@ -80,11 +86,17 @@ class Action(NamedTuple):
 
 
 class StepList(NamedTuple):
-    """The steps of an application. `gap` says why it has none or why they are not all, or else it is empty."""
+    """The steps of an application.
+
+    Attributes:
+        gap: Why it has none or why they are not all, or "".
+        unlisted: The names of the requests that belong to no call: changes when idle, and those that did not repeat.
+    """
 
     actions: Mapping[str, Action] = {}
     steps: Sequence[Step] = ()
     gap: str = ""
+    unlisted: Sequence[str] = ()
 
 
 def with_own_key(sample: PlannedOperation, number: int) -> PlannedOperation:
@@ -99,9 +111,10 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
     calls: list[PlannedOperation] = []
     for action in dict.fromkeys(each.action for each in probe.samples):
         sample = next(each for each in probe.samples if each.action == action)
-        for number in (len(calls) + 1, len(calls) + 2):
-            at_ns = idle_ns + number * window_ns
-            calls.append(replace(with_own_key(sample, number), client=number - 1, at_ns=at_ns, node=probe.targets[0]))
+        keys = (len(calls) + 1, len(calls) + 2)
+        for number in keys * 2:
+            at_ns = idle_ns + (len(calls) + 1) * window_ns
+            calls.append(replace(with_own_key(sample, number), client=len(calls), at_ns=at_ns, node=probe.targets[0]))
     end_ns = calls[-1].at_ns + window_ns
     plan = replace(
         probe.plan,
@@ -113,39 +126,56 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
     if run.is_cut_off:
         return run, StepList(gap="the application is too busy for a run that lists its steps")
 
-    traffic = _Traffic(run.evidence.trace, tested, range(idle_ns, calls[0].at_ns))
+    traffic = _Traffic(run.evidence.trace, tested, range(idle_ns, calls[0].at_ns), window_ns)
     completed_ns = {each.invoked_ns: each.completed_ns for each in run.evidence.history.operations}
     made_ns = [note.time for note in run.evidence.diagnostics if note.kind == MADE_SHARED]
     actions: dict[str, Action] = {}
     steps: list[Step] = []
-    for first, second in zip(calls[::2], calls[1::2], strict=True):
-        earlier = {(step.name, step.k) for _, step in traffic.list_steps(first, window_ns)}
-        timed = [
-            (at_ns, step) for at_ns, step in traffic.list_steps(second, window_ns) if (step.name, step.k) in earlier
-        ]
+    for first, second, first_again, second_again in batched(calls, 4, strict=True):
+        timed = traffic.list_common_steps(first, second)
         began_ns = next((each for each in made_ns if each > second.at_ns), end_ns) if probe.host.has_shared else 0
         if not actions:  # the steps of `shared` are the same for all actions
             steps += [step._replace(is_shared=True) for at_ns, step in timed if at_ns < began_ns]
         steps += [step for at_ns, step in timed if at_ns >= began_ns]
-        responded_ns = completed_ns.get(second.at_ns) or second.at_ns
-        last_ns = max([responded_ns, *(at_ns for at_ns, _ in timed)])
-        length_ns = last_ns - second.at_ns + SLACK_PER_STEP_NS * (len(timed) + 2)
-        actions[second.action] = Action(second, length_ns, last_ns > responded_ns)
+        action = _measure_action(second, timed, completed_ns)
+
+        # A fault counts its step from the first call of a trial, so that call must have none of this name.
+        known = {name for _, step in timed for name in step.details.aliases}
+        timed = traffic.list_common_steps(first_again, second_again)
+        if further := [step._replace(needs_used_key=True) for _, step in timed if step.name not in known]:
+            steps += further
+            again = _measure_action(second_again, timed, completed_ns)
+            action = Action(
+                second, max(action.length_ns, again.length_ns), action.has_late_steps or again.has_late_steps
+            )
+        actions[second.action] = action
 
     if len(steps) > STEPS_MAX:
         return run, StepList(gap=f"the calls have {len(steps):,} steps, and the limit is {STEPS_MAX}")
+    found = StepList(actions, steps, unlisted=traffic.list_unlisted(steps, calls[1::4] + calls[3::4]))
     if unknown := traffic.list_undecoded(calls[0].at_ns):
         gap = f"the traffic to {join_all(unknown)} is not plain HTTP/1, Redis or PostgreSQL"
         has_requests = any(step.name != RESPONSE for step in steps)
-        return run, StepList(actions, steps if has_requests else (), gap)
-    return run, StepList(actions, steps)
+        return run, found._replace(steps=steps if has_requests else (), gap=gap)
+    return run, found
+
+
+def _measure_action(
+    call: PlannedOperation, timed: Sequence[tuple[int, Step]], completed_ns: Mapping[int | None, int | None]
+) -> Action:
+    """Return the action of a call with these steps. `completed_ns` has the end of each call, by its start."""
+    responded_ns = completed_ns.get(call.at_ns) or call.at_ns
+    last_ns = max([responded_ns, *(at_ns for at_ns, _ in timed)])
+    length_ns = last_ns - call.at_ns + SLACK_PER_STEP_NS * (len(timed) + 2)
+    return Action(call, length_ns, last_ns > responded_ns)
 
 
 class _Traffic:
-    """What the tested nodes sent in a run that was idle during `idle_ns`."""
+    """What the tested nodes sent in a run that was idle during `idle_ns`, and then had a call in each `window_ns`."""
 
-    def __init__(self, trace: Trace, tested: Collection[str], idle_ns: range) -> None:
+    def __init__(self, trace: Trace, tested: Collection[str], idle_ns: range, window_ns: int) -> None:
         self._trace = trace
+        self._window_ns = window_ns
         transfers = find_transfers(trace)
         exchanges = read_exchanges(trace, transfers, read_sites(trace))
         self._exchanges = [each for each in exchanges if each.sender in tested]
@@ -156,15 +186,29 @@ class _Traffic:
         )
         self._named = sorted(named, key=lambda each: each[1].received or 0)
         self._idle: set[str] = set()
+        self._idle_changes: list[str] = []
         for at_ns, exchange, name in self._named:
             if at_ns in idle_ns:
                 self._idle.update(name.aliases)
+                if name.is_change:
+                    self._idle_changes.append(name.text)
             elif trace[exchange.sent].time < idle_ns.stop <= at_ns:  # a blocking read, which the first call ended
                 self._idle.add(name.text)
 
-    def list_steps(self, call: PlannedOperation, window_ns: int) -> list[tuple[int, Step]]:
+    def list_common_steps(self, first: PlannedOperation, second: PlannedOperation) -> list[tuple[int, Step]]:
+        """Return the steps of the second call that the first has too, with their times."""
+        earlier = {(step.name, step.k) for _, step in self._list_steps(first)}
+        return [(at_ns, step) for at_ns, step in self._list_steps(second) if (step.name, step.k) in earlier]
+
+    def list_unlisted(self, steps: Sequence[Step], calls: Sequence[PlannedOperation]) -> list[str]:
+        """Return the names of the requests of these calls, and of the changes when idle, that are not among the steps."""
+        listed = {step.details.text for step in steps}
+        seen = [step.details.text for call in calls for _, step in self._list_steps(call)]
+        return [name for name in dict.fromkeys(seen + self._idle_changes) if name not in listed]
+
+    def _list_steps(self, call: PlannedOperation) -> list[tuple[int, Step]]:
         """Return the steps in the window of a call, each with the time at which a fault would strike."""
-        window = range(call.at_ns, call.at_ns + window_ns)
+        window = range(call.at_ns, call.at_ns + self._window_ns)
         counts = Counter[str]()
         steps = []
         for at_ns, exchange, details in self._named:

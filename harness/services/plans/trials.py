@@ -1,10 +1,11 @@
 """The plan style `steps`, in which each step of an application meets each fault that can matter.
 
-A *trial* is one call with a key of its own, and one fault at one of its steps:
+A *trial* is one call with a key of its own, and one fault at one of its steps. If only a used key causes that step,
+another call comes first. The fault is one of these:
 
 - a kill, if others can see the step. After any other step, a kill leaves what it would have left before that;
 - a lost reply;
-- a held reply, during which a *rival* calls with the same key.
+- a held reply, during which a *rival* calls with the same key. It arrives when the rival has done its work.
 
 The trials of a run follow each other. A fault waits for its step from the start of its call until the next trial
 begins, and names the step by itself. A plan therefore needs no measurements, and stays valid without the other trials.
@@ -84,6 +85,9 @@ def add_trials(plan: Plan, service: Service, trials: Sequence[Trial], found: Ste
         length_ns = action.length_ns
         if action.has_late_steps:  # a worker that polls may find the job later than it did in the probe
             length_ns += timing.scale_ns
+        if step.needs_used_key:
+            operations.append(replace(call, client=len(operations), at_ns=at_ns + length_ns))
+            length_ns *= 2
         if kind == KILL:
             fault = replace(fault, cause="kill")
             length_ns += max(timing.scale_ns, timing.startup_ns)
@@ -94,6 +98,7 @@ def add_trials(plan: Plan, service: Service, trials: Sequence[Trial], found: Ste
             held_ns = rival.length_ns
             if action.has_late_steps or rival.has_late_steps:
                 held_ns += timing.scale_ns // 2  # another worker can poll, and the longest timeout does not expire
+                fault = replace(fault, amount_ns=held_ns)  # the work goes on after the rival has returned
             fault = replace(fault, undo_after_ns=held_ns)
             length_ns += held_ns
             # At another node, if there is one, no lock within a process keeps the two calls apart.

@@ -166,7 +166,7 @@ def test_a_step_has_had_its_rival_call_only_if_each_rival_ran(monkeypatch, rival
         events.append(Event(process="nemesis", kind=Kind.INFO, action="reply-held", time=time, extra=held))
         events.append(msgspec.structs.replace(call, process=2 * time + 1, action=rival))
     numbered = [msgspec.structs.replace(each, index=index) for index, each in enumerate(events)]
-    uses = count_uses([step_evidence.STRUCK], SimpleNamespace(history=History.of_events(numbered)))
+    uses = count_uses([step_evidence.STRUCK], SimpleNamespace(history=History.of_events(numbered), diagnostics=()))
     monkeypatch.setattr(step_evidence, "list_trial_runs", lambda _: (FOUND, list_trials(STORE, FOUND, "pause")))
     names = [each.name for each in step_evidence.step_entries(SimpleNamespace(trial_seeds=range(9)), uses)]
     assert f"5 steps: a rival call at {count} of 5" in names
@@ -237,6 +237,7 @@ def place(marker):
     [
         ("RETRY", "the reply to POST /charge-?/add/? is lost", 1),
         ("RACE", "the reply to GET /seat-? is held up", 2),
+        ("WAITLIST", "the reply to GET /waitlist-? is held up", 3),
         ("KILL", "a kill right after POST /receipt-?/set/?", 1),
     ],
 )
@@ -248,6 +249,16 @@ def test_a_bug_is_shrunk_to_its_trial_and_replays(run, upheld, name, fault, call
     assert read_plan(path).size == (calls, 1)
     replayed = upheld("replay", path)
     assert (replayed.status, fault in words(replayed.out)) == (1, True)
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+@pytest.mark.parametrize(("name", "count"), [("SLOW", 2), ("TOO_SLOW", 0)])
+def test_a_rival_counts_only_if_the_held_reply_arrives_within_its_timeout(run, name, count):
+    output = words(run(name, "--runs", "2", "--accept", "all").out)
+    assert f"a rival call at {count} of 2" in output
+    assert "raise --runs" not in output
+    assert "idle or varying requests got only the random search: POST /heartbeat/set/?" in output
 
 
 @pytest.mark.slow

@@ -20,6 +20,7 @@ def name(protocol, *requests, reply="OK"):
         ("http", "GET /carts/1b4e28ba-2fa1-abcd-883f-0016d3cca427", "GET /carts/?", {"/carts"}),
         ("http", "GET /sessions/xQ_vTr-Zb9LmNoPqRsTuVw-aa", "GET /sessions/?", {"/sessions"}),
         ("resp", "set session:k3 'a b'", "SET session:?", {"session:?"}),
+        ("resp", "GET cache:grVyN38Nt/d5E1nwag+HSUv==", "GET cache:?", {"cache:?"}),
         ("resp", "EVAL 'return redis.call('GET', KEYS[1])' 1 lock:7 a", "EVAL lock:?", {"lock:?"}),
         ("resp", "EVALSHA 9f0a 1 lock:8 b", "EVAL lock:?", {"lock:?"}),
         ("resp", "EVALSHA 9f0a 0 b", "EVAL", {""}),

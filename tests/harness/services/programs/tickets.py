@@ -32,8 +32,8 @@ def serve(server_class, port, function):
     server_class(("", port), Handler).serve_forever()
 
 
-def send(address, method, path):
-    with closing(HTTPConnection(address, timeout=1)) as connection:
+def send(address, method, path, timeout=1):
+    with closing(HTTPConnection(address, timeout=timeout)) as connection:
         connection.request(method, path)
         return int(connection.getresponse().read() or 0)
 
@@ -59,14 +59,22 @@ def change(name, verb, number):
 
 
 def sell(seat, number):
+    if "slow" in sys.argv:
+        time.sleep(float(sys.argv[-1]))
     if "race" in sys.argv:
         owner = read(f"seat-{seat}")  # race
         change(f"seat-{seat}", "claim", number)
     else:
         owner = change(f"seat-{seat}", "claim", number)
     if owner not in {0, int(number)}:
+        if "waitlist" in sys.argv:
+            place = read(f"waitlist-{seat}") + 1  # waitlist
+            change(f"waitlist-{seat}", "set", place)
+            return -place
         return 0
     change(f"charge-{number}", "add" if "retry" in sys.argv else "claim", 1)  # retry
+    if "slow" in sys.argv:  # it has no work after the response
+        return 2
     change(f"receipt-{number}", "claim", 1)
     return 1
 
@@ -75,6 +83,8 @@ def send_receipts():
     while True:
         time.sleep(0.4)
         with suppress(OSError):
+            if "slow" in sys.argv:
+                change("heartbeat", "set", 1)
             if number := read("due"):
                 if "kill" in sys.argv:
                     change(f"receipt-{number}", "set", 2)  # kill
@@ -99,6 +109,8 @@ def count(amount):
 def is_sold_fairly(run):
     sold = [call.key for call in run.calls if call.result == 1]
     assert len(sold) == len(set(sold)), "a seat was sold twice"
+    places = [(call.key, call.result) for call in run.calls if call.ok and call.result < 0]
+    assert len(places) == len(set(places)), "a place on the waitlist was given twice"
     for call in run.calls:
         assert read(f"charge-{call.argument}") <= 1, f"ticket {call.argument} was charged twice"
 
@@ -109,8 +121,12 @@ def has_all_receipts(run):
             assert run.printed(f"receipt {call.argument}"), f"ticket {call.argument} has no receipt"
 
 
-def ask(call):
-    return send("office:8000", "POST", f"/{call.key}/{call.argument}")
+def ask(call, *, timeout=1):
+    return send("office:8000", "POST", f"/{call.key}/{call.argument}", timeout)
+
+
+def ask_patiently(call):
+    return ask(call, timeout=9)
 
 
 def reserve(call):
@@ -122,10 +138,10 @@ def ask_counter(call):
     return None if call.action == "add" else total
 
 
-def describe(bug, **options):
+def describe(bug, client=ask, **options):
     return Service.from_command(
         {"store": "python tickets.py store", "office": f"python tickets.py {bug}"},
-        ask,
+        client,
         addresses={"store:7000": "store", "office:8000": "office"},
         targets="office",
         infrastructure="store",
@@ -145,6 +161,9 @@ def describe_counter(bug):
 RACE = describe("race")
 RETRY = describe("retry")
 KILL = describe("kill")
+WAITLIST = describe("waitlist")
+SLOW = describe("slow 0.9", ask_patiently, faults="pause")
+TOO_SLOW = describe("slow 1.5", ask_patiently, faults="pause")
 CORRECT = describe("")
 SHARING = describe("", shared=reserve, actions="buy,order")
 SPLIT_COUNTER = describe_counter("split")
