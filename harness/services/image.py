@@ -29,6 +29,14 @@ WHOLE_PATH: Final = re.compile(r"(^|[=,:]|\bsqlite[\w+]*:///|\b(?:file|unix)://)
 """Matches what precedes an absolute path, and the path: alone, after an option, in a list or in the URL of a file."""
 
 
+def _is_linked(entry: Path) -> bool:
+    """Return whether a file or folder of the project is part of the image."""
+    # The first test creates the default runs folder, so later runs would see another image. It has only folders and links.
+    if entry.name == "runs" and entry.is_dir():
+        return any(each.is_file() for each in entry.iterdir())
+    return entry.name not in UNLINKED
+
+
 class Image:
     """The files of one container."""
 
@@ -103,7 +111,7 @@ class Image:
     def _list(self, path: str) -> Iterator[tuple[str, str]]:
         real = self.locate(path)
         folders = self.find_folders(path) if real else []
-        names = {name for folder in folders for name in os.listdir(folder)} - UNLINKED  # noqa: PTH208  # only the names
+        names = {each.name for folder in folders for each in Path(folder).iterdir() if _is_linked(each)}
         inner = [each for each in self._targets if each != path and is_below(each, path)]
         is_shared = bool(inner or len(folders) > 1 or path == self.workdir or SYSTEM_FOLDER.fullmatch(path))
         # One link is enough for a folder that has a single source. An empty one is there to be written.

@@ -106,6 +106,14 @@ def test_a_project_in_the_root_does_not_hide_the_libraries_of_the_computer(proje
     assert not image.covers("/lib/ld.so")
 
 
+@pytest.mark.parametrize(("file", "is_seen"), [("runs/shop/lost-1/plan.json", False), ("runs/models.py", True)])
+def test_the_folder_of_saved_runs_is_no_part_of_an_image(project, file, is_seen):
+    (project / "src" / file).parent.mkdir(parents=True)
+    (project / "src" / file).touch()
+    image = Image(Container(workdir="/app", mounts=(Mount("/app", f"{project}/src"),)))
+    assert ("/app/runs" in image.entries) == is_seen
+
+
 def test_links_are_neither_saved_nor_damaged_and_return_after_a_wipe(project):
     folder = Folder(project / "n1", SeededRng(Random(0)))
     empty = [name.path for name in folder.save(0, project)]
