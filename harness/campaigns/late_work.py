@@ -6,7 +6,7 @@ A failure at the usual deadline is only *overdue*, because a retry may come much
 - Workers check seeds without it. The runner then repeats an overdue seed, unless an earlier seed has confirmed that
   failure and none was merely late. This depends only on earlier seeds, and so not on the executor or on a resume.
 - A command that saves only its first failure shrinks a run of trials before that. If the result fails after the long
-  wait, and not for lack of calls, it stands for the seed's run.
+  wait, in an assertion about one of its calls, it stands for the seed's run.
 - The shrinker's candidates do without it, and only the result is confirmed.
 
 A reported failure has the long wait in its plan, so its replay waits as long.

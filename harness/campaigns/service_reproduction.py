@@ -48,15 +48,6 @@ def _as_step(failure: Failure, replays: int) -> ShrinkStep:
     return ShrinkStep(ShrinkResult(failure.plan, failure.run, replays), replays)
 
 
-def _has_needed_calls(smallest: Failure) -> bool:
-    """Return whether the function of a fully shrunk failure did not merely lack calls, as in "two jobs are done".
-
-    If a fault remains, the function holds for these calls without it. The fault must not have taken one of them away,
-    unless the failed assertion is about that call.
-    """
-    return bool(smallest.plan.faults) and all(call.is_ok or call.is_needed for call in smallest.calls)
-
-
 @dataclass(frozen=True, kw_only=True)
 class ServiceReproduction(Reproduction):
     """The predicate and the search for a service.
@@ -92,7 +83,7 @@ class ServiceReproduction(Reproduction):
     def shrink_and_confirm(self, overdue: Run) -> Run | None:
         """Shrink an overdue run of trials, and return the result with the long wait if that refutes the claim by itself.
 
-        Its plan expects that run, so `minimize` leaves it as it is.
+        That needs an assertion about one of its calls. Its plan expects that run, so `minimize` leaves it as it is.
         """
         if overdue.plan.style != STEPS:  # a random plan takes dozens of replays, which may cost more than the wait
             return None
@@ -104,8 +95,10 @@ class ServiceReproduction(Reproduction):
             if search.replays > EARLY_REPLAYS_MAX:
                 return None
         smallest = search.failure
-        has_same_seed = smallest.plan.seed == overdue.plan.seed  # the result is saved under it
-        if not (search.is_complete and has_same_seed and _has_needed_calls(smallest)):
+        if not search.is_complete or smallest.plan.seed != overdue.plan.seed:  # the result is saved under that seed
+            return None
+        # A function such as "two jobs are done" also fails if shrinking has left only one, although none is lost.
+        if not (smallest.counterexample and smallest.plan.faults):
             return None
         confirmed = self.confirm(smallest.run)
         if confirmed is None:
