@@ -27,16 +27,12 @@ NAMED_MAX: Final = 3
 def count_struck(evidence: Evidence) -> Counter[str]:
     """Count the trials whose faults began in a run.
 
-    A held reply has a rival only if a call started with it, and if the program still waited for the reply afterward.
+    A held reply has a rival only if a call started with it, and if the program kept the connection open until the end.
     """
     counts = Counter[str]()
-    struck = [event for event in evidence.history.of("nemesis") if STEP in event.extra]
-    abandoned = set()
-    for note in evidence.diagnostics:
-        if note.kind == ABANDONED:
-            abandoned.add(max(each.index for each in struck if each.action == REPLY_HELD and each.time <= note.time))
-    for event in struck:
-        if event.index in abandoned:
+    abandoned_ns = {note.facts[0] for note in evidence.diagnostics if note.kind == ABANDONED}
+    for event in evidence.history.of("nemesis"):
+        if STEP not in event.extra or event.time in abandoned_ns:
             continue
         calls = evidence.history.operations
         earlier = [each.action for each in calls if each.invocation < event.index]
@@ -88,7 +84,7 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
     if unreached := [each.name for each in entries if not each.count]:
         yield caveat(name=f"no fault reached {_list_first(unreached)}")
     if found.unlisted:
-        yield caveat(name=f"idle or varying requests got only the random search: {_list_first(found.unlisted)}")
+        yield caveat(name=f"other requests got only the random search: {_list_first(found.unlisted)}")
     if found.gap:
         yield caveat(name=f"other steps got only the random search: {found.gap}")
 

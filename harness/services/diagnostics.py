@@ -59,7 +59,7 @@ MADE_SHARED: Final = "made-shared"
 """A client has got the result of the service's `shared`, so the action of its call begins."""
 
 ABANDONED: Final = "abandoned"
-"""A fault has released a held reply, but the program had given up and closed the connection."""
+"""The program closed a connection while a fault held its reply. The fact is the time at which that fault began."""
 
 REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""

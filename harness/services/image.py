@@ -31,9 +31,10 @@ WHOLE_PATH: Final = re.compile(r"(^|[=,:]|\bsqlite[\w+]*:///|\b(?:file|unix)://)
 
 def _is_linked(entry: Path) -> bool:
     """Return whether a file or folder of the project is part of the image."""
-    # The first test creates the default runs folder, so later runs would see another image. It has only folders and links.
+    # The first test creates the default runs folder, so later runs would see another image.
     if entry.name == "runs" and entry.is_dir():
-        return any(each.is_file() for each in entry.iterdir())
+        upper = [*entry.glob("*"), *entry.glob("*/*")]  # a saved run has its files one level deeper
+        return any(each.is_file() and each.parent.name != "latest" for each in upper)
     return entry.name not in UNLINKED
 
 

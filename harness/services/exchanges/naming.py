@@ -25,8 +25,8 @@ ID: Final = re.compile(
     r"|(?<![\w-])(?=[\w-]*[A-Z])(?=[\w-]*\d)[\w-]{20,}"  # a token
     r"|(?<![^\W_])(?!v\d\b)[^\W\d_]*\d[^\W_]*"  # a word with a digit, other than the version of an API
 )
-BASE64: Final = re.compile(r"(?<![\w+/-])(?=[\w+/-]*[A-Z])(?=[\w+/-]*\d)[\w+/-]{20,}=*")
-"""A token in a key of Redis. Unlike one in a path, it may contain slashes."""
+BASE64: Final = re.compile(r"(?<![\w+/-])(?=[\w+/-]*(?:[A-Z][a-z]*\d|\d[a-z]*[A-Z]))[\w+/-]{20,}=*")
+"""A token in a key of Redis, which may contain slashes. Unlike a path, it has a word with both a capital and a digit."""
 
 EMPTY: Final = re.compile(r"nil|\[\]|(?:[A-Z]+ )?0(?: 0| changed)?|no rows|\(NULL(?:, NULL)*\)|204\b.*")
 

@@ -90,7 +90,7 @@ class StepList(NamedTuple):
 
     Attributes:
         gap: Why it has none or why they are not all, or "".
-        unlisted: The names of the requests that belong to no call: changes when idle, and those that did not repeat.
+        unlisted: The requests that get no trial: changes when idle, and those that differ between calls.
     """
 
     actions: Mapping[str, Action] = {}
@@ -151,6 +151,8 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
         actions[second.action] = action
 
     if len(steps) > STEPS_MAX:
+        steps = [step for step in steps if not step.needs_used_key]
+    if len(steps) > STEPS_MAX:
         return run, StepList(gap=f"the calls have {len(steps):,} steps, and the limit is {STEPS_MAX}")
     found = StepList(actions, steps, unlisted=traffic.list_unlisted(steps, calls[1::4] + calls[3::4]))
     if unknown := traffic.list_undecoded(calls[0].at_ns):
@@ -201,10 +203,15 @@ class _Traffic:
         return [(at_ns, step) for at_ns, step in self._list_steps(second) if (step.name, step.k) in earlier]
 
     def list_unlisted(self, steps: Sequence[Step], calls: Sequence[PlannedOperation]) -> list[str]:
-        """Return the names of the requests of these calls, and of the changes when idle, that are not among the steps."""
-        listed = {step.details.text for step in steps}
-        seen = [step.details.text for call in calls for _, step in self._list_steps(call)]
-        return [name for name in dict.fromkeys(seen + self._idle_changes) if name not in listed]
+        """Return the labels of these calls' requests, and the names of the changes when idle, that are no steps."""
+        names = []
+        for call in calls:
+            listed = {(each.name, each.k) for each in steps if each.is_shared or each.action == call.action}
+            seen = [step for _, step in self._list_steps(call) if step.name != RESPONSE]
+            names += [step.label for step in seen if (step.name, step.k) not in listed]
+        texts = {step.details.text for step in steps}
+        names += [text for text in self._idle_changes if text not in texts]
+        return list(dict.fromkeys(names))
 
     def _list_steps(self, call: PlannedOperation) -> list[tuple[int, Step]]:
         """Return the steps in the window of a call, each with the time at which a fault would strike."""

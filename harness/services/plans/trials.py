@@ -5,7 +5,8 @@ another call comes first. The fault is one of these:
 
 - a kill, if others can see the step. After any other step, a kill leaves what it would have left before that;
 - a lost reply;
-- a held reply, during which a *rival* calls with the same key. It arrives when the rival has done its work.
+- a held reply, during which a *rival* calls with the same key. It arrives when the rival has returned, or after a
+  fixed time if one of the two has work after its response.
 
 The trials of a run follow each other. A fault waits for its step from the start of its call until the next trial
 begins, and names the step by itself. A plan therefore needs no measurements, and stays valid without the other trials.

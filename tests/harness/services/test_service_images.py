@@ -106,7 +106,10 @@ def test_a_project_in_the_root_does_not_hide_the_libraries_of_the_computer(proje
     assert not image.covers("/lib/ld.so")
 
 
-@pytest.mark.parametrize(("file", "is_seen"), [("runs/shop/lost-1/plan.json", False), ("runs/models.py", True)])
+@pytest.mark.parametrize(
+    ("file", "is_seen"),
+    [("runs/shop/lost-1/plan.json", False), ("runs/models.py", True), ("runs/templates/a.html", True)],
+)
 def test_the_folder_of_saved_runs_is_no_part_of_an_image(project, file, is_seen):
     (project / "src" / file).parent.mkdir(parents=True)
     (project / "src" / file).touch()

@@ -258,7 +258,7 @@ def test_a_rival_counts_only_if_the_held_reply_arrives_within_its_timeout(run, n
     output = words(run(name, "--runs", "2", "--accept", "all").out)
     assert f"a rival call at {count} of 2" in output
     assert "raise --runs" not in output
-    assert "idle or varying requests got only the random search: POST /heartbeat/set/?" in output
+    assert "other requests got only the random search: POST /heartbeat/set/?" in output
 
 
 @pytest.mark.slow

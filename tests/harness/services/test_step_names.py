@@ -21,6 +21,7 @@ def name(protocol, *requests, reply="OK"):
         ("http", "GET /sessions/xQ_vTr-Zb9LmNoPqRsTuVw-aa", "GET /sessions/?", {"/sessions"}),
         ("resp", "set session:k3 'a b'", "SET session:?", {"session:?"}),
         ("resp", "GET cache:grVyN38Nt/d5E1nwag+HSUv==", "GET cache:?", {"cache:?"}),
+        ("resp", "GET shop/Orders/pending/k1", "GET shop/Orders/pending/?", {"shop/Orders/pending/?"}),
         ("resp", "EVAL 'return redis.call('GET', KEYS[1])' 1 lock:7 a", "EVAL lock:?", {"lock:?"}),
         ("resp", "EVALSHA 9f0a 1 lock:8 b", "EVAL lock:?", {"lock:?"}),
         ("resp", "EVALSHA 9f0a 0 b", "EVAL", {""}),
