@@ -96,7 +96,7 @@ def _list_first(names: Sequence[str]) -> str:
 
 def _has_struck(trial: Trial, uses: Mapping[str, int]) -> bool:
     step, fault, rival = trial
-    return bool(uses.get(f"{key_of(STRUCK)}: {_name_trial(fault, rival, step.action, step.name, step.k)}"))
+    return bool(uses.get(f"{key_of(STRUCK)}: {_name_trial(fault, rival, step.action, step.name, step.occurrence)}"))
 
 
 def _describe(step: Step, trials: Sequence[Trial], missed: set[Trial]) -> CoverageEntry:

@@ -3,7 +3,7 @@
 The application is first left idle. Each action then gets two calls with new keys, and two more that use these keys again.
 Each call has a window of time to itself. The steps of an action are those in both windows of a pair, whichever node made
 them. That includes the work after the response, and leaves out what only a first call does. What also happens when idle
-belongs to no call.
+belongs to no call. The second pair counts only if it has other steps, or if other ones find data.
 """
 
 from __future__ import annotations
@@ -49,7 +49,8 @@ class Step(NamedTuple):
         details: What it uses and changes.
         lines: The places in the user's code, the innermost first.
         is_shared: Whether the service's `shared` makes it, before the action begins.
-        needs_used_key: Whether only a second call with the same key makes it.
+        needs_used_key: Whether it is a step of the second call with a key.
+        skipped: The number of steps with this name in the first call, if it is.
     """
 
     action: str
@@ -61,6 +62,12 @@ class Step(NamedTuple):
     lines: tuple[str, ...] = ()
     is_shared: bool = False
     needs_used_key: bool = False
+    skipped: int = 0
+
+    @property
+    def occurrence(self) -> int:
+        """Its count from the start of its trial."""
+        return self.skipped + self.k
 
     @property
     def label(self) -> str:
@@ -109,8 +116,8 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
     window_ns = WINDOW_SCALES * timing.scale_ns + timing.latency_ns
     idle_ns = timing.startup_ns + timing.scale_ns
     calls: list[PlannedOperation] = []
-    for action in dict.fromkeys(each.action for each in probe.samples):
-        sample = next(each for each in probe.samples if each.action == action)
+    for name in dict.fromkeys(each.action for each in probe.samples):
+        sample = next(each for each in probe.samples if each.action == name)
         keys = (len(calls) + 1, len(calls) + 2)
         for number in keys * 2:
             at_ns = idle_ns + (len(calls) + 1) * window_ns
@@ -136,14 +143,15 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
         began_ns = next((each for each in made_ns if each > second.at_ns), end_ns) if probe.host.has_shared else 0
         if not actions:  # the steps of `shared` are the same for all actions
             steps += [step._replace(is_shared=True) for at_ns, step in timed if at_ns < began_ns]
-        steps += [step for at_ns, step in timed if at_ns >= began_ns]
+        own = [step for at_ns, step in timed if at_ns >= began_ns]
+        steps += own
         action = _measure_action(second, timed, completed_ns)
 
-        # A fault counts its step from the first call of a trial, so that call must have none of this name.
-        known = {name for _, step in timed for name in step.details.aliases}
+        last_k = {step.name: step.k for _, step in timed}
         timed = traffic.list_common_steps(first_again, second_again)
-        if further := [step._replace(needs_used_key=True) for _, step in timed if step.name not in known]:
-            steps += further
+        repeated = [step for _, step in timed]
+        if _count_shapes(repeated) != _count_shapes(own):  # the used key makes a difference
+            steps += [step._replace(needs_used_key=True, skipped=last_k.get(step.name, 0)) for step in repeated]
             again = _measure_action(second_again, timed, completed_ns)
             action = Action(
                 second, max(action.length_ns, again.length_ns), action.has_late_steps or again.has_late_steps
@@ -160,6 +168,10 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
         has_requests = any(step.name != RESPONSE for step in steps)
         return run, found._replace(steps=steps if has_requests else (), gap=gap)
     return run, found
+
+
+def _count_shapes(steps: Sequence[Step]) -> Counter[tuple[str, bool]]:
+    return Counter((step.name, step.details.has_data) for step in steps)
 
 
 def _measure_action(

@@ -1,6 +1,6 @@
 """The plan style `steps`, in which each step of an application meets each fault that can matter.
 
-A *trial* is one call with a key of its own, and one fault at one of its steps. If only a used key causes that step,
+A *trial* is one call with a key of its own, and one fault at one of its steps. For a step that needs a used key,
 another call comes first. The fault is one of these:
 
 - a kill, if others can see the step. After any other step, a kill leaves what it would have left before that;
@@ -64,7 +64,8 @@ def list_trials(service: Service, found: StepList, profile: str) -> list[tuple[T
             elif rival == step.action:
                 yield 3, Trial(step, REPLY_HELD, rival)
 
-    ranked = sorted((each for step in found.steps for each in rank(step)), key=lambda each: each[0])
+    ranked = [each for step in found.steps for each in rank(step)]
+    ranked.sort(key=lambda each: (each[1].step.needs_used_key, each[0]))
     return list(batched((trial for _, trial in ranked if trial.fault in allowed), TRIALS_PER_RUN, strict=False))
 
 
@@ -82,7 +83,9 @@ def add_trials(plan: Plan, service: Service, trials: Sequence[Trial], found: Ste
         call = with_own_key(action.sample, number)
         operations.append(replace(call, client=len(operations), at_ns=at_ns))
         # Any node may make the step, as when workers share a queue.
-        fault = Fault(fault=kind, on=Occurrence("*", f"{STEP}:{step.name}", step.k), armed_ns=at_ns, undo_after_ns=0)
+        fault = Fault(
+            fault=kind, on=Occurrence("*", f"{STEP}:{step.name}", step.occurrence), armed_ns=at_ns, undo_after_ns=0
+        )
         length_ns = action.length_ns
         if action.has_late_steps:  # a worker that polls may find the job later than it did in the probe
             length_ns += timing.scale_ns

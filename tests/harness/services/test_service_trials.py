@@ -238,6 +238,7 @@ def place(marker):
         ("RETRY", "the reply to POST /charge-?/add/? is lost", 1),
         ("RACE", "the reply to GET /seat-? is held up", 2),
         ("WAITLIST", "the reply to GET /waitlist-? is held up", 3),
+        ("RENAME", "a kill right after POST /name-?/set/?", 2),
         ("KILL", "a kill right after POST /receipt-?/set/?", 1),
     ],
 )
@@ -253,10 +254,10 @@ def test_a_bug_is_shrunk_to_its_trial_and_replays(run, upheld, name, fault, call
 
 @pytest.mark.slow
 @pytest.mark.linux("runs simulated services")
-@pytest.mark.parametrize(("name", "count"), [("SLOW", 2), ("TOO_SLOW", 0)])
+@pytest.mark.parametrize(("name", "count"), [("SLOW", 3), ("TOO_SLOW", 0)])
 def test_a_rival_counts_only_if_the_held_reply_arrives_within_its_timeout(run, name, count):
     output = words(run(name, "--runs", "2", "--accept", "all").out)
-    assert f"a rival call at {count} of 2" in output
+    assert f"a rival call at {count} of 3" in output
     assert "raise --runs" not in output
     assert "other requests got only the random search: POST /heartbeat/set/?" in output
 
@@ -275,7 +276,7 @@ def test_a_pass_adds_up_the_steps_over_workers_and_a_resume(upheld):
     command = ["run", f"{FILE}:CORRECT", "--runs", "4", "--keep-going", "--results", "results.jsonl", "--accept", "all"]
     first = upheld(*command, "-j", "2")
     assert first.status == 0
-    assert "6 steps: a kill at 5 of 5, a lost reply at 5 of 5, a rival call at 5 of 5" in words(first.out)
+    assert "8 steps: a kill at 7 of 7, a lost reply at 6 of 6, a rival call at 6 of 6" in words(first.out)
 
     whole = Path("results.jsonl").read_text()
     Path("results.jsonl").write_text("".join(whole.splitlines(keepends=True)[:2]))
@@ -292,7 +293,7 @@ def test_a_pass_adds_up_the_steps_over_workers_and_a_resume(upheld):
 @pytest.mark.parametrize(
     ("steps_max", "line"),
     [
-        (steps.STEPS_MAX, "a rival call at 0 of 5; raise --runs for the rest no fault reached call: POST /seat-?"),
+        (steps.STEPS_MAX, "a rival call at 0 of 6; raise --runs for the rest no fault reached call: POST /seat-?"),
         (3, "only the random search ran: the calls have 6 steps, and the limit is 3"),
     ],
 )

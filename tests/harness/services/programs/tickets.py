@@ -59,6 +59,10 @@ def change(name, verb, number):
 
 
 def sell(seat, number):
+    if "rename" in sys.argv:
+        change(f"name-{seat}", "set", 0)  # rename
+        change(f"name-{seat}", "set", number)
+        return 3
     if "slow" in sys.argv:
         time.sleep(float(sys.argv[-1]))
     if "race" in sys.argv:
@@ -112,6 +116,7 @@ def is_sold_fairly(run):
     places = [(call.key, call.result) for call in run.calls if call.ok and call.result < 0]
     assert len(places) == len(set(places)), "a place on the waitlist was given twice"
     for call in run.calls:
+        assert call.result != 3 or read(f"name-{call.key}"), "a seat has lost its name"
         assert read(f"charge-{call.argument}") <= 1, f"ticket {call.argument} was charged twice"
 
 
@@ -161,6 +166,7 @@ def describe_counter(bug):
 RACE = describe("race")
 RETRY = describe("retry")
 KILL = describe("kill")
+RENAME = describe("rename", faults="crash")
 WAITLIST = describe("waitlist")
 SLOW = describe("slow 0.9", ask_patiently, faults="pause")
 TOO_SLOW = describe("slow 1.5", ask_patiently, faults="pause")
