@@ -7,6 +7,7 @@ import psutil
 import pytest
 
 from upheld import SimulatedCluster
+from upheld.harness.services.host import close_servers
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples" / "go_servers"
 
@@ -47,4 +48,5 @@ def test_a_power_loss_finds_the_missing_sync(name, verdict):
         assert cluster.check().verdict == verdict
         started = set(psutil.Process().children(recursive=True)) - earlier
     assert started
+    close_servers()  # under pytest, the fork server waits for the next script
     assert not any(each.is_running() for each in started)
