@@ -22,15 +22,23 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+sys.path.append(str(Path(__file__).parent / "lib"))
+sys.path.append(str(Path(__file__).parents[1] / "benchmarks" / "lib"))
+
+from sampling import BASE_SEED, CHOSEN_SEED, PROFILE, scale
+
 settings.register_profile(
-    "normal", max_examples=50, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
+    "upheld",
+    max_examples=scale(50, 20_000),
+    deadline=None,
+    derandomize=CHOSEN_SEED is None,
+    database=None,
+    print_blob=CHOSEN_SEED is not None,
+    suppress_health_check=[HealthCheck.too_slow],
 )
-settings.register_profile(
-    "long", max_examples=20_000, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
-)
-PROFILE = os.environ.setdefault("UPHELD_DIFFERENTIAL", "small")
-"""The size of randomized tests: "small", "normal" or "long". With "small", the normal size is among the slow tests."""
-settings.load_profile("normal" if PROFILE == "small" else PROFILE)
+settings.load_profile("upheld")
+
+SEED_LINE = "seed: the default" if CHOSEN_SEED is None else f"seed: UPHELD_SEED={CHOSEN_SEED}"
 
 SMALL_DIVISOR = 5
 """The small size is the normal size divided by this."""
@@ -48,9 +56,6 @@ NOT_IMPORTABLE: dict[str, tuple[str, str]] = {
     "harness/test_servers_command.py": ("linux", "starts real servers"),
 }
 """The marker and reason of each folder or module below `tests` that other platforms cannot even import."""
-
-sys.path.append(str(Path(__file__).parent / "lib"))
-sys.path.append(str(Path(__file__).parents[1] / "benchmarks" / "lib"))
 
 # The other conftest files import upheld before pytest parses its options. Workers and subprocesses inherit the variable.
 if "--pure" in sys.argv:
@@ -79,13 +84,26 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
 
 
+@pytest.hookimpl(tryfirst=True)  # before the plugin of Hypothesis reads its option
 def pytest_configure(config: pytest.Config) -> None:
+    if CHOSEN_SEED is not None:
+        config.option.hypothesis_seed = CHOSEN_SEED
+        config.addinivalue_line("filterwarnings", "ignore:The --hypothesis-seed=.* option has no effect")
     if config.getoption("--pure") and os.environ.get("UPHELD_ENGINE") != "pure":
         raise pytest.UsageError("--pure works only on the command line; set UPHELD_ENGINE=pure instead")
     config.stash[STDERR] = os.dup(2)  # while nothing is captured
     if sys.platform != "linux":
         skip_refused_features()
     gc.set_threshold(20_000)  # at the default, the collector runs ten times as often
+
+
+def pytest_report_header() -> str:
+    return SEED_LINE
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, exitstatus: int) -> None:
+    if exitstatus == pytest.ExitCode.TESTS_FAILED:
+        terminalreporter.write_line(SEED_LINE)
 
 
 def skip_refused_features() -> None:
@@ -147,6 +165,12 @@ def size(request: pytest.FixtureRequest) -> Callable[[int], int]:
     """`size(100)`: the number of examples that a randomized test tries, which is 20 by default and 100 in its slow case."""
     divisor = SMALL_DIVISOR if request.param == "small" else 1
     return lambda count: math.ceil(count / divisor)
+
+
+@pytest.fixture
+def seeds(size: Callable[[int], int]) -> Callable[..., range]:
+    """`seeds(100)`: `size(100)` seeds, from the base seed on. `seeds(100, 5_000)` also gives the full size; see `scale`."""
+    return lambda normal, full=None: range(BASE_SEED, BASE_SEED + size(scale(normal, full)))
 
 
 @given(st.none())

@@ -36,6 +36,7 @@ def test_of_something_else(): ...
 def test_a_test_that_hangs_is_ended_with_all_its_stacks(tmp_path: Path) -> None:
     pytest.importorskip("xdist")
     shutil.copy(Path(__file__).parent / "conftest.py", tmp_path)
+    shutil.copytree(Path(__file__).parent / "lib", tmp_path / "lib")
     (tmp_path / "test_it.py").write_text(TESTS)
     (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers = long")
     command = [sys.executable, "-m", "pytest", "-n", "1", "--patience", "2", "-p", "no:cacheprovider", tmp_path]

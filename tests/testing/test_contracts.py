@@ -34,7 +34,7 @@ KEYS = st.sampled_from("xy")
 
 
 # what a law complains of is looked at, not how small its example is
-settings.register_profile("few", settings.get_profile("normal"), max_examples=30, phases=[Phase.generate])
+settings.register_profile("few", settings.get_profile("upheld"), max_examples=30, phases=[Phase.generate])
 
 
 @pytest.fixture(autouse=True)
