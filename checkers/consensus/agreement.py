@@ -29,7 +29,8 @@ class Agreement(LogProperty):
     """Agreement: no slot is decided with two different values, on one node or across nodes.
 
     Committed entries are compared with committed entries, and applied entries with applied entries. An entry without
-    effect has no command in its `applied` note and is not compared.
+    effect has no command in its `applied` note. It differs from a command of another term, but within one term it may be
+    a skipped duplicate.
     """
 
     name = "agreement"
@@ -39,18 +40,33 @@ class Agreement(LogProperty):
     def _begin(self) -> None:
         super()._begin()
         self._first: dict[str, dict[Any, _Decision]] = {source: {} for source in self.required_notes}
+        self._without_effect: dict[int, dict[Value, Note]] = {}  # by index and term
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Compare each decision in the note with the first decision for its slot."""
         match note.kind:
-            case "applied" if note.facts[2] is not None:
-                return self._decide("applied", number(note, "index"), note.facts[2], note)
+            case "applied":
+                return self._apply(note)
             case "decided":
                 return self._decide("decided", note.fact("slot"), note.fact("value"), note)
         for entry in change.committed:
             if entry.command is not UNSET and (anomaly := self._decide("committed", entry.index, entry.command, note)):
                 return anomaly
         return None
+
+    def _apply(self, note: Note) -> Anomaly | None:
+        index, term, command = number(note, "index"), note.facts[1], note.facts[2]
+        if command is None:
+            self._without_effect.setdefault(index, {}).setdefault(term, note)
+            first = self._first["applied"].get(identity(index))
+            if first is not None and _terms_differ(first.note, note):
+                return _explain_disagreement(first, _Decision(index, None, note))
+            return None
+        if index in self._without_effect:
+            for earlier in self._without_effect[index].values():
+                if _terms_differ(earlier, note):
+                    return _explain_disagreement(_Decision(index, None, earlier), _Decision(index, command, note))
+        return self._decide("applied", index, command, note)
 
     def _decide(self, source: str, slot: Value, value: Value, note: Note) -> Anomaly | None:
         self.checked += 1
@@ -61,6 +77,11 @@ class Agreement(LogProperty):
         elif not is_same(first.value, value):
             return _explain_disagreement(first, _Decision(slot, value, note))
         return None
+
+
+def _terms_differ(first: Note, second: Note) -> bool:
+    terms = first.facts[1], second.facts[1]
+    return None not in terms and terms[0] != terms[1]
 
 
 def _explain_disagreement(first: _Decision, second: _Decision) -> Anomaly:

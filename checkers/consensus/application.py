@@ -20,7 +20,8 @@ from .raft_property import RaftProperty
 class StateMachineSafety(RaftProperty):
     """State machine safety: no two entries are applied at one index (Ongaro and Ousterhout, section 5.4.3).
 
-    This covers different nodes and one node over time. Entries without effect are not compared, nor is a term of None.
+    This covers different nodes and one node over time. Entries of different terms differ, even if one is a no-op. Within
+    a term, the command None may stand for a skipped duplicate, so it matches any command. A term of None matches any term.
     """
 
     name = "state-machine-safety"
@@ -28,25 +29,30 @@ class StateMachineSafety(RaftProperty):
     observed_notes = frozenset(required_notes)
 
     def _begin(self) -> None:
-        self._first: dict[int, Note] = {}
+        self._first_with_term: dict[int, Note] = {}
+        self._first_with_command: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        if note.kind != "applied" or note.fact("command") is None:
+        if note.kind != "applied":
+            return None
+        index = number(note, "index")
+        if note.facts[1] is not None:
+            first = self._first_with_term.setdefault(index, note)
+            if first.facts[1] != note.facts[1]:
+                return _explain_two_entries(first, note)
+        if note.fact("command") is None:
             return None
         self.checked += 1
-        index = number(note, "index")
-        first = self._first.setdefault(index, note)
-        if first is note or _is_same_entry(first, note):
+        first = self._first_with_command.setdefault(index, note)
+        if first is note or all(map(is_same, first.facts[2:], note.facts[2:])):
             return None
-        headline = f"{first.node} and {note.node} apply different entries at index {index}:"
-        return anomaly_from_notes(
-            "two-commands", headline, first, note, because="All state machines must apply the same entry at an index."
-        )
+        return _explain_two_entries(first, note)
 
 
-def _is_same_entry(first: Note, second: Note) -> bool:
-    start = 2 if first.facts[1] is None or second.facts[1] is None else 1
-    return all(map(is_same, first.facts[start:], second.facts[start:]))
+def _explain_two_entries(first: Note, second: Note) -> Anomaly:
+    headline = f"{first.node} and {second.node} apply different entries at index {number(first, 'index')}:"
+    rule = "All state machines must apply the same entry at an index."
+    return anomaly_from_notes("two-commands", headline, first, second, because=rule)
 
 
 class _Position(NamedTuple):

@@ -118,6 +118,8 @@ class NotedReplica:
             self.configurations.commit(index)  # otherwise the snapshot may have replaced them
             return UNCHANGED
         lost = self._replace(index, self._prefixes.of(index, term), note)
+        if index not in self.log:
+            self._store(LogEntry(index, term, UNSET, note, None))
         if existing is None and was_unknown:
             self._extend_with_unknown(old_last_index)
             return UNCHANGED

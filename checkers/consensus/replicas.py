@@ -5,7 +5,8 @@ Complete notes are interpreted as follows. `sparse_replica` lists what differs f
 - `appended`, `truncated`, `compacted`, `installed`, `term` and `voted` are noted after the sync that makes them
   durable.
 - Entries covered by a snapshot still count as held, so `compacted` removes nothing. `installed` gives the node the
-  prefix that ends at the snapshot's last entry. That prefix is unknown unless the trace shows exactly one such prefix.
+  prefix that ends at the snapshot's last entry. Unless the trace shows exactly one such prefix, only its last term is
+  known.
 - `restored` is the first note of a node that starts with data on its disk. Entries after its last index are lost.
   Earlier entries that were never noted (a crash between sync and note) exist but are unknown.
 - A node whose first note after a start is not `restored` has an empty disk.
@@ -45,7 +46,7 @@ class Replicas:
         self._committed_members: Members | None = None
         self._highest_commit = 0
         self._highest_led: int | None = None
-        self._promised_terms: dict[int, int] = {}  # for each index that was acknowledged or committed
+        self._promised_terms: dict[int, set[int]] = {}  # for each index that was acknowledged or committed
 
     def __getitem__(self, node: str) -> NotedReplica:
         replica = self._replicas.get(node)
@@ -78,12 +79,14 @@ class Replicas:
         return change
 
     def _may_replace_promised(self, replica: NotedReplica, note: Note) -> bool:
-        """Return whether the note puts another term where an unknown entry has counted as a copy of a promised one."""
+        """Return whether the note may put another term where an unknown entry has counted as a copy of a promised one."""
+        if note.kind == "installed":  # a snapshot replaces all earlier entries too
+            return bool(replica.unknown) or replica.is_open
         index = number(note, "index")
-        term = self._promised_terms.get(index)
-        if term is None or term == number(note, "term"):
+        terms = self._promised_terms.get(index)
+        if terms is None or index in replica.log:
             return False
-        return index not in replica.log and replica.may_hold(index, term)
+        return any(term != number(note, "term") and replica.may_hold(index, term) for term in terms)
 
     def _new_replica(self) -> NotedReplica:
         return NotedReplica(self._prefixes)
@@ -141,7 +144,7 @@ class Replicas:
         entry = replica.log.get(index)
         if entry is None or not has_counted:
             return replace(change, term=latest_term)
-        self._promised_terms.setdefault(index, entry.term)
+        self._promised_terms.setdefault(index, set()).add(entry.term)
         is_old = change.leads is not None and entry.term < number(change.leads, "term")
         logs = self._all_logs() if is_old else {}
         quorum = Quorum(self._holders(index, entry.term), self.in_force(note.node), entry, is_first, logs)
@@ -152,7 +155,7 @@ class Replicas:
         if type(index) is not int:
             return change
         term = number(note, "term")
-        self._promised_terms.setdefault(index, term)
+        self._promised_terms.setdefault(index, set()).add(term)
         holders = self._holders(index, term)
         quorum = Quorum(holders, self.in_force(note.node), replica.log.get(index), is_first=False, logs={})
         return replace(change, quorum=quorum)

@@ -56,8 +56,6 @@ class SparseReplica(NotedReplica):
         elif index not in self.log:  # the later entries may or may not have stayed
             self._replace_log([], 0, is_open=True)
         change = super().install(note)
-        if index not in self.log:
-            self._store(LogEntry(index, term, UNSET, note, None))
         self.unknown = range(1, self.last_index + 1)
         return change
 
