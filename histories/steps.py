@@ -268,7 +268,7 @@ class KeyStep(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Suspect(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The suspected cause of a violation, at which `show`, the report and the debugger open.
+    """The suspected cause of a violation. `show` quotes its source, and the debugger stops there.
 
     Attributes:
         kind: One of the following.
@@ -279,12 +279,13 @@ class Suspect(msgspec.Struct, frozen=True, omit_defaults=True):
             - `stopped`: it handled the last timer of its node, and set no other.
             - `last-write`: it was the last to write `subject`, which has the wrong value. Step `related`, if any, read it.
             - `sent`: it sent the message of the kind `subject` that made step `related` take one side of a conflict.
-            - `acted`: no write is suspected, and this call acted or failed to act.
+            - `showed`: no cause is suspected, and this call is the evidence.
+            - `acted`: there is neither a cause nor evidence, and this is the most relevant call.
         line: The line of the write or action, or None if no lines were recorded.
     """
 
     step: int
-    kind: Literal["raised", "lost-write", "repeated", "stopped", "last-write", "sent", "acted"]
+    kind: Literal["raised", "lost-write", "repeated", "stopped", "last-write", "sent", "showed", "acted"]
     line: Line | None = None
     subject: str = ""
     related: int | None = None
@@ -298,11 +299,20 @@ class Selection(msgspec.Struct, frozen=True):
             is a liveness failure in which no cited operation failed or timed out.
         steps: At most ten calls, the most relevant first.
         suspect: The suspicion about the first of them. Older records have none; see `StepRecord.suspect_of`.
+        evidence: The call that gave the wrong reply, recorded the violating note or raised the exception. It is None if
+            the violation is that something did not happen, if the counterexample cites no call, and in older records.
     """
 
     violation: int
     steps: tuple[KeyStep, ...]
     suspect: Suspect | None = None
+    evidence: KeyStep | None = None
+
+    @property
+    def opening(self) -> int:
+        """The step at which `show` and the report open: the evidence, or else the most relevant call."""
+        first = self.evidence or self.suspect or next(iter(self.steps), None)
+        return first.step if first else self.violation
 
 
 class NodeState(msgspec.Struct):
@@ -400,7 +410,8 @@ class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
         for step in self.steps:
             if step.raised and step.raised.is_programming_error:
                 suspect = Suspect(step.number, "raised", step.raised.line, step.raised.type)
-                return Selection(step.number, (KeyStep(step.number, "raised", step.raised.type),), suspect)
+                key = KeyStep(step.number, "raised", step.raised.type)
+                return Selection(step.number, (key,), suspect, key)
         return None
 
     def first_delivery(self, step: Step) -> Step | None:
@@ -492,7 +503,7 @@ def _validate(record: StepRecord) -> None:
     if any(not 0 <= step.time < 2**63 for step in record.steps):
         raise ValueError("the time of a step is out of range")
     effects = [effect for step in record.steps for effect in step.effects]
-    keys = [key for selection in record.selections.values() for key in selection.steps]
+    keys = [key for selection in record.selections.values() for key in (*selection.steps, selection.evidence) if key]
     lines = [line for each in record.line_lists for line in each] + [effect.line for effect in effects]
     lines += [line for effect in effects for line in effect.callers]
     steps = [step.cause for step in record.steps] + [each.violation for each in record.selections.values()]

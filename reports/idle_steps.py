@@ -37,7 +37,7 @@ def find_idle_steps(record: StepRecord) -> set[int]:
             if is_quiet and first.setdefault(_behavior(record, step), step) is not step:
                 idle.add(step.number)
     for selection in record.selections.values():
-        idle -= {selection.violation, *(key.step for key in selection.steps)}
+        idle -= {selection.violation, selection.opening, *(key.step for key in selection.steps)}
     return idle
 
 

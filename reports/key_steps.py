@@ -1,4 +1,4 @@
-"""The first screen of `upheld show` for a simulated failure: the suspected cause, and the calls around it."""
+"""The first screen of `upheld show` for a simulated failure: its evidence, the suspected cause, and related calls."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .final_activity import final_activity, is_liveness_failure
 from .inputs import ReportInput
 from .step_rows import INDENT, Row, StepRows, change_row, effect_row, exception_row, heading_row, loss_rows, place_of
 from .summaries import explanation_lines, format_names, short_replay
-from .suspect import format_suspect, has_evidence, source_rows
+from .suspect import format_evidence, format_suspect, source_rows
 from .text import TEXT_MIN, Indented, Passage, Prose, subject, tally, unwrapped
 from .verdicts import render_verdict
 
@@ -56,13 +56,11 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
     notes = [f"also refuted: {format_names(each['claim'] for each in others)}"] if others else []
     notes += [f"note: {record.limitation}"] if record.limitation else []
     if not has_details and (suspect := record.suspect_of(selection)):
-        is_elsewhere = has_evidence(suspect) and suspect.step != selection.violation
-        violation = f" (violation: {selection.violation})" if is_elsewhere else ""
-        notes.append(f"next: `upheld show {run} --step {suspect.step}`{violation}, --details or --all")
+        cause = f" (cause: {suspect.step})" if suspect.step != selection.opening else ""
+        notes.append(f"next: `upheld show {run} --step {selection.opening}`{cause}, --details or --all")
         return _render_suspect(record, selection, suspect, verdict, about=about, notes=notes)
     ending = [Row(""), *_activity_rows(record)] if is_liveness_failure(verdict) else []
-    first = selection.steps[0].step if selection.steps else selection.violation
-    notes.append(f"next: `upheld show {run} --step {first}` (state and source), or --all")
+    notes.append(f"next: `upheld show {run} --step {selection.opening}` (state and source), or --all")
     used = _height([*head.unbroken(), *notes]) + len(ending) + 2
     rows = [Row(""), *_key_step_rows(record, selection, DETAILS_LINES - used), *ending]
     if _lists_waits(verdict):  # only now, so that a long list takes no rows from the steps
@@ -92,13 +90,19 @@ def _render_suspect(
     about: str,
     notes: list[str],
 ) -> Prose:
-    """Render the verdict, the suspect with its source, and as many of the next calls as fit on the screen."""
-    first, *others = (_brief_rows(record, key) for key in selection.steps)
+    """Render the verdict, the evidence, the suspect with its source, and as many other calls as fit on the screen."""
+    rows = [Row("")]
+    others_min = OTHER_CALLS_MIN
+    if selection.evidence and selection.opening != suspect.step:
+        rows += [Row(format_evidence(selection.opening), style="bold yellow"), *_brief_rows(record, selection.evidence)]
+        others_min -= 1
+    first = _brief_rows(record, selection.steps[0])
+    others = [_brief_rows(record, key) for key in selection.steps[1:] if key.step != selection.opening]
     sentence = wrap(format_suspect(suspect), SCREEN_COLUMNS, max_lines=2, placeholder="...")
-    rows = [Row(""), *(Row(each, style="bold yellow") for each in sentence), *first, *source_rows(record, suspect)]
+    rows += [*(Row(each, style="bold yellow") for each in sentence), *first, *source_rows(record, suspect)]
     rows += [Row("Related steps, the most relevant first:")] if others else []
     free = SCREEN_LINES - len(rows) - _height(notes)
-    head = _fit_verdict(verdict, about, free - sum(map(len, others[:OTHER_CALLS_MIN])))
+    head = _fit_verdict(verdict, about, free - sum(map(len, others[:others_min])))
     free -= _height([*head.unbroken()])
     rows += [row for call in others[: max(free // len(first), 1)] for row in call]
     return Passage(head, StepRows(rows, is_shortened=True), Indented(notes, "dim", by=0))

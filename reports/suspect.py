@@ -23,14 +23,20 @@ SUSPICIONS: Final = {
 
 
 def has_evidence(suspect: Suspect) -> bool:
-    """Return whether a rule found a cause in the step. Otherwise it is only the place where the violation showed."""
+    """Return whether a rule found a cause in the step. Otherwise it is only the most relevant call."""
     return suspect.kind in SUSPICIONS
+
+
+def format_evidence(step: int) -> str:
+    return f"The violation showed in step {step}."
 
 
 def format_suspect(suspect: Suspect) -> str:
     """Return the sentence that names the suspected step and the reason, or else where the violation showed."""
+    if suspect.kind == "showed":
+        return f"{format_evidence(suspect.step)} No specific cause was found."
     if not has_evidence(suspect):
-        return f"The violation showed in step {suspect.step}. No specific cause was found."
+        return f"No specific cause was found. The most relevant call is step {suspect.step}."
     suspicion = SUSPICIONS[suspect.kind].format(subject=suspect.subject, related=suspect.related)
     return f"Suspected cause: step {suspect.step} {suspicion}."
 

@@ -4,7 +4,7 @@ The selection starts at the calls that emitted what the counterexample cites, an
 weights along a path are multiplied. It also starts at the calls that received a cited value. If something failed to
 happen, it adds the calls where the consequences of the cited ones ended, and the last calls of each node. A call counts
 less if it ran no line that the calls selected before it did not run, so that ten calls are not ten heartbeats.
-The first call is the suspected cause, or else the place where the violation showed; see `suspects.py`.
+The first call is the suspected cause (`suspects.py`), or else the evidence (`evidence.py`).
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ from ...histories.evidence import Evidence
 from ...histories.steps import KeyStep, Line, Selection, Step, StepRecord, Suspect
 from ...usercode.ownership import PACKAGE
 from .dependencies import NORMAL, STRONG, WEAK, Candidate, Dependencies
+from .evidence import find_evidence, index_events, list_noting_calls, list_raising_calls, list_replying_calls
 from .suspects import SuspectSearch
 
 SELECTED_MAX: Final = 10
@@ -86,10 +87,13 @@ def select_steps(
     candidates = _without_upheld(record, _slice(record, graph, starts), is_hosted=is_hosted)
     if not candidates:
         return Selection(violation, ())
-    search = SuspectSearch(record, graph, anomaly, candidates, violation)
-    suspect = search.find(is_liveness=is_liveness(anomaly.kind, verdict.evidence))
-    first = _key_of(suspect, candidates)
-    return Selection(violation, (first, *_choose(record, candidates, first)), suspect)
+    is_late = is_liveness(anomaly.kind, verdict.evidence)
+    shown = find_evidence(record, anomaly, evidence.trace, is_liveness=is_late)
+    if shown and not _without_upheld(record, [shown], is_hosted=is_hosted):
+        shown = None
+    suspect = SuspectSearch(record, graph, anomaly, candidates, violation).find(shown, is_liveness=is_late)
+    first = shown.key if shown and suspect.kind == "showed" else _key_of(suspect, candidates)
+    return Selection(violation, (first, *_choose(record, candidates, first)), suspect, shown.key if shown else None)
 
 
 def _key_of(suspect: Suspect, candidates: list[Candidate]) -> KeyStep:
@@ -105,27 +109,16 @@ def _key_of(suspect: Suspect, candidates: list[Candidate]) -> KeyStep:
 
 def _cited(record: StepRecord, anomaly: Anomaly, evidence: Evidence) -> tuple[list[Candidate], list[int]]:
     """Return the calls that raised or emitted what the anomaly cites, the latest first, and all steps that it cites."""
-    found, steps = [], []
-    facts, notes = set(anomaly.facts), [note for note in evidence.trace if not note.is_transport]
-    for step in record.steps:
-        if step.raised:
-            found.append(Candidate(1, KeyStep(step.number, "raised", step.raised.type), step.raised.line))
-        for effect in step.effects if facts else ():
-            if effect.note is not None and notes[effect.note] in facts:
-                found.append(Candidate(1, KeyStep(step.number, "noted", effect.name), effect.line))
-                steps.append(step.number)
-    by_event = {event: step for step in record.steps for event in step.events}
+    noting = list(list_noting_calls(record, anomaly.facts, evidence.trace))
+    found = [*list_raising_calls(record), *noting]
+    steps = [each.key.step for each in noting]
+    by_event = index_events(record)
     for operation in anomaly.operations:
-        invoked, completed = by_event.get(operation.invocation), by_event.get(operation.completion or -1)
-        steps += [step.number for step in (invoked, completed) if step]
+        steps += [by_event[at].number for at in (operation.invocation, operation.completion) if at in by_event]
         weight = NORMAL if operation in anomaly.beside else 1
-        if completed is None or not completed.is_call or operation.outcome is Kind.INFO:
-            continue
-        if completed.kind == "message" and completed.cause:
-            reply = (each.line for each in record.step(completed.cause).effects if each.message == completed.message)
-            found.append(Candidate(weight, KeyStep(completed.cause, "replied", operation.action), next(reply)))
+        for call in list_replying_calls(record, operation, by_event):
+            found.append(call._replace(weight=weight))
             weight *= WEAK  # a client usually only passes the reply on
-        found.append(Candidate(weight, KeyStep(completed.number, "completed", operation.action)))
     return sorted(found, key=lambda each: -each.key.step), sorted(steps or (each.key.step for each in found[:1]))
 
 

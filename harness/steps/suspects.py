@@ -2,8 +2,8 @@
 
 The *symptom* is the most relevant call of the slice, usually the latest that the counterexample cites. The cases of
 `SuspectSearch.find` look behind it for a write. They rely on shrinking: a crash or a duplicate that is still in the run
-is probably needed for the failure. Values are recorded as text, so they are matched by their words. A result of the
-kind `acted` has no such evidence, so the reports call it the place where the violation showed, and not a cause.
+is probably needed for the failure. Values are recorded as text, so they are matched by their words. If no case
+applies, the result is the call in which the violation showed, or else the symptom. The reports call neither a cause.
 
 The first case that applies gives the suspect. A *field* is an attribute in a node's memory. A value, note or call is
 *cited* if the counterexample mentions it.
@@ -47,16 +47,19 @@ class SuspectSearch:
         self._violation, self._symptom = violation, record.step(candidates[0].key.step)
         self._operations = [each for each in anomaly.operations if each not in anomaly.beside]
 
-    def find(self, *, is_liveness: bool) -> Suspect:
-        """Return the suspect of the first case that applies."""
+    def find(self, evidence: Candidate | None, *, is_liveness: bool) -> Suspect:
+        """Return the suspect of the first case that applies, or else the call of the evidence."""
         if is_liveness:
-            cases = [self._stopped_timers(), self._lost_writes(), self._dead_ends()]
+            cases = [self._stopped_timers(), self._lost_writes()]
         else:
             cases = [self._lost_writes(), self._repeated_writes(), self._overwrites(), self._conflicts()]
             cases += [self._adapter_calls(), self._last_writes(), self._noted_writes()]
-        suspect = next(
-            chain(self._exceptions(), *cases), Suspect(self._symptom.number, "acted", self._candidates[0].line)
-        )
+        if evidence:
+            cases.append(iter([Suspect(evidence.key.step, "showed", evidence.line)]))
+        elif is_liveness:
+            cases.append(self._dead_ends())
+        symptom = Suspect(self._symptom.number, "acted", self._candidates[0].line)
+        suspect = next(chain(self._exceptions(), *cases), symptom)
         step = self._record.step(suspect.step)
         if self._is_users(suspect.line) and suspect.line in self._record.lines_of(step):
             return suspect if suspect.kind in {"raised", "lost-write"} else self._at_caller(suspect, step)
@@ -120,7 +123,7 @@ class SuspectSearch:
                         yield Suspect(step.number, "repeated", change.line, change.name, first.number)
 
     def _last_writes(self) -> Iterator[Suspect]:
-        """Yield the last write of what a wrong read returned, or the call that acknowledged an update without a write.
+        """Yield the last write of what a wrong read returned.
 
         If the last write put the value of the latest cited update in place, the state was right and the read is at fault.
         """
@@ -128,19 +131,12 @@ class SuspectSearch:
             return
         *earlier, read = sorted(self._operations, key=lambda each: each.completion or 0)
         update = next((each for each in reversed(earlier) if each.action != read.action), None)
-        source = self._source_of(read.result)
-        reader = self._record.step(source.key.step)
+        reader = self._record.step(self._source_of(read.result).key.step)
         since = next((step.number for step in self._record.steps if update and update.invocation in step.events), 0)
         expected = _value_words(update.argument if update else None)
-        if read.argument is None and (write := self._find_write(read, reader, expected, since)):
-            if not expected or not expected <= _added_words(write.change):
-                yield Suspect(write.step, "last-write", write.change.line, write.change.name, reader.number)
-        elif read.argument is None and update:
-            for each, step in zip(self._candidates, self._calls(), strict=True):
-                is_update = (each.key.reason, each.key.subject) == ("replied", update.action)
-                if is_update and step.node == reader.node and step.number > since and not step.changes:
-                    yield Suspect(step.number, "acted", each.line)
-        yield Suspect(reader.number, "acted", source.line)
+        write = self._find_write(read, reader, expected, since) if read.argument is None else None
+        if write and not (expected and expected <= _added_words(write.change)):
+            yield Suspect(write.step, "last-write", write.change.line, write.change.name, reader.number)
 
     def _source_of(self, result: object) -> Candidate:
         """Return the symptom or, if it only passed on a part of the result, the call of the node that sent it."""

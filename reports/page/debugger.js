@@ -23,7 +23,7 @@ class Debugger extends Picture {
     this.expanded = new Map();
     this.visited = [];
     this.addControls();
-    this.select((record.suspect?.step ?? record.violation ?? record.steps.length) - 1);
+    this.select((record.opening ?? record.steps.length) - 1);
   }
 
   addControls() {

@@ -36,7 +36,8 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
     suspect = record.suspect_of(selection) if selection else None
     data = {
         "isTimed": record.is_timed,
-        "violation": selection.violation if selection else None,
+        "opening": selection.opening if selection else None,
+        "violation": selection and (selection.opening if selection.evidence else selection.violation),
         "suspect": _describe_suspect(suspect) if suspect else None,
         "keySteps": [[key.step, format_reason(record, key)] for key in selection.steps] if selection else [],
         "faults": [step.number for step in latest_faults(record, selection)] if selection else [],
@@ -57,13 +58,14 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
 
 
 def _describe_suspect(suspect: Suspect) -> dict[str, Any]:
-    """Return the step at which the debugger opens, with its label and the text of its button."""
+    """Return the suspected step, with its label and the text of its button."""
     is_cause = has_evidence(suspect)
+    other_label = "place where the violation showed" if suspect.kind == "showed" else "most relevant call"
     return {
         "step": suspect.step,
         "line": suspect.line,
         "text": format_suspect(suspect),
-        "label": "suspected cause" if is_cause else "place where the violation showed",
+        "label": "suspected cause" if is_cause else other_label,
         "button": "cause" if is_cause else "symptom",
     }
 

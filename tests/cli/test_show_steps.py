@@ -154,6 +154,14 @@ def test_views_open_at_the_same_suspected_line(upheld, copy_step) -> None:
     assert f"relay.py({FAULTY_LINE})handle()" in stopped
 
 
+def test_views_open_at_the_wrong_reply_before_its_cause(upheld, copy_step) -> None:
+    summary = upheld("show", "latest").out
+    opening = re.search(r"The violation showed in step (\d+)\.\n +\1 .*\n +▶ sends to c.*\nSuspected cause", summary)
+    assert f"--step {opening[1]}` (cause: {copy_step})" in summary
+    upheld("report", "latest", "-o", "report.html")
+    assert re.search(rf'"opening": ?{opening[1]}\b', Path("report.html").read_text(encoding="utf-8"))
+
+
 @pytest.mark.slow
 def test_run_without_a_verdict_opens_at_its_exception(upheld) -> None:
     Path("typo.py").write_text(RELAY.replace("FAULTS", "frozenset(['delay'])"))
@@ -191,8 +199,9 @@ def test_record_without_a_suspect_opens_at_its_first_call(upheld, copy_step) -> 
     path = Path(json.loads(upheld("show", "latest", "--json").out)["path"]).with_name("steps.json")
     record = json.loads(path.read_bytes())
     del record["selections"]["relay.linearizable"]["suspect"]
+    del record["selections"]["relay.linearizable"]["evidence"]
     path.write_text(json.dumps(record))
-    assert f"The violation showed in step {copy_step}." in upheld("show", "latest").out
+    assert f"The most relevant call is step {copy_step}." in upheld("show", "latest").out
 
 
 def test_views_name_no_cause_without_evidence(upheld, copy_step, monkeypatch) -> None:
