@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Final
+from typing import TYPE_CHECKING, Annotated, Any
 
 from ..histories.errors import MalformedHistory, UpheldError, UsageError
 from ..histories.sizes import parse_size
@@ -27,6 +27,7 @@ from .options import (
 from .output import Output
 from .output_files import require_replaceable
 from .parameters import FilesArgument, Option
+from .questions import ClaimOption, asks_other_question, collect_options
 from .reading import Reading, suggest_parse_function
 from .resolving import resolve_run
 from .startup import start_quickly
@@ -40,9 +41,6 @@ if TYPE_CHECKING:
     from ..histories.event import Process
     from ..histories.history import History
 
-NEUTRAL_OPTIONS: Final = frozenset({"accept", "limit", "lenient", "format", "encoding"})
-"""The options for reading and interpreting that do not change what a saved run is checked against."""
-
 
 def check(
     output: Output,
@@ -53,6 +51,7 @@ def check(
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
     condition: ConditionOption = None,
+    claim: ClaimOption = None,
     reading: Reading,
     interpreting: Interpreting,
     steps: Annotated[int | None, Option(min=1, metavar="N", help="Stop a search after N steps.")] = None,
@@ -73,14 +72,15 @@ def check(
     ] = False,
     store: StoreOption = STORE,
 ) -> Status:
-    """Check histories against a consistency model.
+    """Check histories against a consistency model or a claim.
 
     Without --model and --consistency, upheld infers the model from the history's header or actions, checks
     linearizability, and names a weaker consistency model that is also violated. The exit status is then that of
     linearizability: 0 if upheld, 1 if refuted, 2 on invalid input and 3 if undecided. For transactions, it decides all
     isolation levels, and the exit status is that of strict serializability.
 
-    A saved run (its name, its directory or `latest`) is checked against what that run required.
+    A file of the corpus or of --histories names its claims, and so does a saved run (its name, its directory or
+    `latest`). They are decided from the history and the nodes' notes. Only `upheld replay` can decide your own claim.
     """
     start_quickly()
     from ..checkers.assessment import Question
@@ -103,12 +103,14 @@ def check(
         **interpreting.fields(),
     )
     shared = {"model": model, "consistency": consistency, "condition": condition, "excerpt": excerpt}
-    given = {name: value for name, value in (shared | _given(reading) | _given(interpreting)).items() if value}
+    given = collect_options(reading, interpreting, claim=claim, **shared)
     session = _Session(output, reading, question, given, store, details=details, dot=dot)
     if dot is not None and (follow or (len(histories) > 1 and not join) or not dot.endswith((".dot", ".gv"))):
         raise UsageError("--dot takes a file that ends in .dot or .gv, and needs a single history without --follow")
     if dot is not None:
         require_replaceable(dot, "graph", histories)
+    if claim and (join or follow):
+        raise UsageError("--claim needs the complete file of one run; omit --join and --follow")
     if join and follow:
         raise UsageError("--follow takes one file; omit --join")
     if join:
@@ -122,11 +124,6 @@ def check(
             line.text = f"checking {path} ({session.done + 1})"
             session.check(path, is_in_folder=is_in_folder)
     return session.end()
-
-
-def _given(options: Reading | Interpreting) -> dict[str, Any]:
-    """Return the options that differ from their defaults."""
-    return {each.name: value for each in fields(options) if (value := getattr(options, each.name)) != each.default}
 
 
 def _format_options(options: Mapping[str, Any]) -> Iterator[str]:
@@ -155,7 +152,7 @@ class _Session:
     details: bool = False
     dot: str | None = None
     clients: list[frozenset[Process]] = field(default_factory=list)
-    """The clients of each file that was checked by itself, except for saved runs."""
+    """The clients of each file that was checked by itself, except for kept files and saved runs."""
     saved_verdicts: list[Mapping[str, Any]] = field(default_factory=list)
     """The verdicts that were saved with the runs, whose gaps `--accept` may name."""
 
@@ -166,8 +163,8 @@ class _Session:
 
     @property
     def is_overridden(self) -> bool:
-        """Whether the options ask for another check than the one that a saved run required."""
-        return not NEUTRAL_OPTIONS.issuperset(self.given)
+        """Whether the options ask for another check than the one that a kept file or a saved run required."""
+        return asks_other_question(self.given)
 
     def paths(self, names: Sequence[str]) -> Iterator[tuple[str, bool]]:
         """Yield the path of every history under these names and whether it was in a folder, until the user interrupts."""
@@ -221,7 +218,9 @@ class _Session:
             with report_model_errors(self.question.model):
                 history = self.reading.read(joined or path, self.question.actions)
                 question = with_required_consistency(question, history.header)
-                result = assess(history, question) if run is None else self._recheck(run, history)
+                result: Assessment | list[dict[str, Any]] = self._decide_claims(history, run, question)
+                if not result:
+                    result = assess(history, question) if run is None else self._recheck(run, history)
             report = {**_to_json(result), "jepsen": None if joined else self._jepsen(path)}
         except UpheldError as error:
             self.report_error(path, error)
@@ -233,11 +232,27 @@ class _Session:
         self.subject = display_path(run.folder) if run and not self.is_overridden else path
         self.results.append({"path": path, **report})
         self.output.show(lambda: self._render(path, report))
-        if run is None:
+        if run is None and history.kept is None:
             self.clients.append(history.clients)
             self._suggest_parsing(joined[0] if joined else path, report["verdicts"])
         if self.dot is not None:
             _write_dot(assess(history, self.question) if isinstance(result, list) else result, self.dot)
+
+    def _decide_claims(self, history: History, run: SavedRun | None, question: Question) -> list[dict[str, Any]]:
+        """Return the verdicts of the claims that `--claim` or the input names, or none if another check applies."""
+        names = self.given.get("claim", ())
+        if self.is_overridden or not (names or run or history.kept):
+            return []
+        from ..claims.deciding import decide_claims
+        from .claim_verdicts import describe_for_check, with_other_refutations
+
+        decisions = decide_claims(history, run, names, timeout_s=question.timeout_s)
+        if run is not None and all(each.claim is None for each in decisions):
+            if decisions and not self.is_batch:
+                self.output.print_note("only `upheld replay` can decide your own claims; this checks just the history")
+            return []
+        verdicts = describe_for_check(decisions, run)
+        return verdicts if names or run else with_other_refutations(verdicts, decisions, history, question)
 
     def _recheck(self, run: SavedRun, history: History) -> Assessment | list[dict[str, Any]]:
         from .rechecking import recheck
@@ -372,10 +387,19 @@ def _write_dot(assessment: Assessment, path: str) -> None:
 def _render_briefly(path: str, assessment: dict[str, Any]) -> RenderableType:
     """Render each verdict with only the first sentence of its explanation."""
     from ..checkers.assessment import required_entries
+    from ..checkers.verdict import most_severe_name
     from ..reports.text import Passage
     from ..reports.verdicts import render_verdict_briefly
 
-    return Passage(*(render_verdict_briefly(path, verdict) for verdict in required_entries(assessment)))
+    verdicts = required_entries(assessment)
+    if any("claim" in each for each in verdicts):  # one line for each history
+        outcome = most_severe_name(each["verdict"] for each in verdicts)
+        verdicts = [next(each for each in verdicts if each["verdict"] == outcome)]
+    return Passage(*(render_verdict_briefly(_name_subject(path, verdict), verdict) for verdict in verdicts))
+
+
+def _name_subject(path: str, verdict: Mapping[str, Any]) -> str:
+    return f"{path}, {verdict['claim']}" if "claim" in verdict else path
 
 
 def _render_fully(path: str, assessment: dict[str, Any], *, details: bool) -> RenderableType:
@@ -400,10 +424,7 @@ def _render_fully(path: str, assessment: dict[str, Any], *, details: bool) -> Re
         *(
             [render_levels(path, verdicts)]
             if are_levels
-            else (
-                render_verdict(f"{path}, {each['claim']}" if "claim" in each else path, {**each, "coverage": None})
-                for each in shown
-            )
+            else (render_verdict(_name_subject(path, each), {**each, "coverage": None}) for each in shown)
         ),
         *([render_also_violated(assessment["also_violated"])] if assessment["also_violated"] else []),
         *([frontier_lines] if frontier_lines else []),

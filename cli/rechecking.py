@@ -1,4 +1,4 @@
-"""`upheld check` on a saved run: checks what the run required, without importing the user's code.
+"""`upheld check` on a saved run without built-in claims: checks what the run required, without the user's code.
 
 A run may have checked more than its history shows, such as a hang or whether its faults fired. So the result of the
 new check is compared with the saved verdicts, and a weaker check never turns a failure into a pass.
@@ -100,9 +100,22 @@ def _is_conclusive(
 
 def _saved_verdicts(run: SavedRun, saved: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
     """Return the saved verdicts that are not upheld, marked as saved, or else one undecided verdict."""
-    advice = f"to check it again, run `{shell.join(['upheld', 'replay', display_path(run.folder)])}`"
-    reason = f"the history alone does not decide what this run required; {advice}, or pass --model or --consistency"
-    undecided = describe(Undecided(reason, checker="saved run"))
-    note = f"this verdict was saved with the run, and the history alone does not confirm it; {advice}"
-    failures = [{**undecided, "reason": "", **each} for each in saved if each["verdict"] != "upheld"]
-    return [{**each, "notes": [*each["notes"], note]} for each in failures] or [undecided]
+    failures = [mark_as_saved(run, each) for each in saved if each["verdict"] != "upheld"]
+    return failures or [_describe_undecided(run)]
+
+
+def mark_as_saved(run: SavedRun, saved: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a saved verdict with all fields, and with a note that it was not decided again."""
+    verdict = {**_describe_undecided(run), "reason": "", **saved}
+    note = f"this verdict was saved with the run, and the history alone does not confirm it; {_advise_replay(run)}"
+    return {**verdict, "notes": [*verdict["notes"], note]}
+
+
+def _describe_undecided(run: SavedRun) -> dict[str, Any]:
+    advice = f"{_advise_replay(run)}. To ask another question, pass --model or --consistency"
+    reason = f"the history alone does not decide what this run required; {advice}"
+    return describe(Undecided(reason, checker="saved run"))
+
+
+def _advise_replay(run: SavedRun) -> str:
+    return f"only `{shell.join(['upheld', 'replay', display_path(run.folder)])}` can decide it"

@@ -24,6 +24,7 @@ from ..checkers.verdict import Verdict
 from ..histories.errors import UsageError
 from ..histories.files import read_trace
 from ..histories.history import History
+from ..histories.kept import KeptEvidence, RecordedVerdict, RunRecord
 from ..histories.steps import StepRecord, read_steps
 from ..histories.text import escape
 from ..histories.trace import Trace
@@ -47,6 +48,7 @@ HISTORY_FILE: Final = "history.jsonl"
 TRACE_FILE: Final = "trace.jsonl"
 STEPS_FILE: Final = "steps.json"
 VERDICTS_FILE: Final = "verdicts.json"
+RECORD_FILE: Final = "record.json"
 LIMITS_FILE: Final = "limits.json"
 ENTRY_POINT_GROUP: Final = "upheld.worlds"
 
@@ -388,6 +390,11 @@ class SavedRun:
         return self.world == "services"
 
     @property
+    def has_claims(self) -> bool:
+        """Whether the run's verdicts are those of `Claim`s."""
+        return self.world in {"simulator", "services", "exhaustive"}
+
+    @property
     def was_killed(self) -> bool:
         """Whether the run was killed, so that it has only a plan and the limits that it exceeded."""
         return (self.folder / LIMITS_FILE).is_file()
@@ -416,6 +423,22 @@ class SavedRun:
             ) from error
         self._mark_sometimes(verdicts)
         return verdicts
+
+    def kept_evidence(self) -> KeptEvidence | None:
+        """Return the run's claims, record and notes, or None if its world does not test claims."""
+        if not self.has_claims:
+            return None
+        trace = self.trace() if (self.folder / TRACE_FILE).is_file() else None
+        path = self.folder / VERDICTS_FILE
+        try:
+            claims = msgspec.convert(self.verdicts(), tuple[RecordedVerdict, ...])
+            path = self.folder / RECORD_FILE
+            if not path.is_file():
+                return KeptEvidence.of_older(claims, trace)
+            record = msgspec.json.decode(path.read_bytes(), type=RunRecord)
+        except (OSError, UnicodeError, RecursionError, msgspec.DecodeError) as error:
+            raise UsageError(f"{path}: {error}. Replay the run's plan to save it again") from error
+        return KeptEvidence(msgspec.structs.replace(record, claims=claims), trace)
 
     def _mark_sometimes(self, verdicts: list[dict[str, Any]]) -> None:
         """Add `is_sometimes` to the verdicts of *sometimes* claims that an earlier release saved."""

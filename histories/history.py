@@ -23,6 +23,7 @@ from .values import Value, identity
 
 if TYPE_CHECKING:
     from .formats.codec import PartialHistory
+    from .kept import KeptEvidence
 
 __all__ = (
     "ABSENT",
@@ -63,7 +64,10 @@ class History(Sequence[Event]):
         lines: The source line of each event, by index; empty if the history did not come from a file.
         path: The source file, or None.
         coverage: What was interpreted or set aside while the history was read.
+        kept: The claims and notes that its file has besides it, or None. A history that is derived from it has none.
     """
+
+    kept: KeptEvidence | None = None
 
     def __init__(
         self,
@@ -145,6 +149,7 @@ class History(Sequence[Event]):
         header = draft.final_header(header)
         coverage = NO_COVERAGE.with_entries(draft.coverage)
         history = cls(columns, header=header, notes=draft.notes, path=path, lines=draft.lines, coverage=coverage)
+        history.kept = draft.kept_evidence(path)
         history.pairing  # noqa: B018  # raise pairing errors now, while the file is known
         return history
 

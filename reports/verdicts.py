@@ -28,6 +28,8 @@ def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") ->
     explanation = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
     if verdict.get("is_witness"):
         explanation = [WITNESS, *explanation]
+    if statement := verdict.get("statement"):
+        explanation = [f'Claim: "{statement}"', *explanation]
     notes = indented([f"note: {note}" for note in verdict["notes"]], "dim")
     return Passage(line, indented(explanation), notes, render_coverage(verdict))
 

@@ -8,6 +8,8 @@ After an intended change of the simulator, `pytest -m "" --rewrite` renews the d
 
 from __future__ import annotations
 
+import json
+import shutil
 from collections.abc import Iterable
 from importlib import import_module
 from pathlib import Path
@@ -89,20 +91,35 @@ def test_a_kept_plan_gives_the_same_run_with_the_same_anomaly(
     path: Path, registry: Registry, request: pytest.FixtureRequest
 ) -> None:
     if request.config.getoption("--rewrite"):
-        renew_entry(path, replay(path, registry).run)
+        renew_entry(path, replay(path, registry))
     replayed = replay(path, registry)
-    run, plan = replayed.run, replayed.run.plan
+    run, plan = replayed.cited_run, replayed.run.plan
     assert replayed.digest == replayed.expected != ""
     assert {row.id: row.anomaly for row in replayed.results if row.verdict == path.parent.name} == plan.expect.anomaly
     assert path.parent.parent.name == plan.system
     if path in KEPT:
         history = read_history(KEPT[path])
         assert history == run.evidence.history
+        assert list(history.kept.trace) == [note for note in run.evidence.trace if not note.is_transport]
         assert (history.header.system, history.header.variant) == (plan.system, plan.variant)
         (claim,) = plan.claims
         built = "+".join((plan.variant, *plan.mutants))
         failure = f"failure of {claim} in {plan.system} {built}"
         assert str(history.header.note).startswith((f"the minimal {failure}", f"a scripted {failure}"))
+
+
+@pytest.mark.parametrize("path", PLANS, ids=name_of)
+def test_a_file_alone_gets_the_verdict_and_the_anomaly_of_its_replay(path: Path, upheld) -> None:
+    """The test above compares the replay with the plan's folder and expectation."""
+    shutil.copy(KEPT[path], "alone.jsonl")
+    result = upheld("check", "alone.jsonl", "--json")
+    (verdict,) = json.loads(result.out)["histories"][0]["verdicts"]
+    assert (verdict["verdict"], result.status) == (path.parent.name, int(path.parent.name == "refuted"))
+    assert {verdict["claim"]: verdict["anomaly"]["kind"]} == read_plan(path).expect.anomaly
+
+
+def test_the_corpus_stays_small() -> None:
+    assert sum(path.stat().st_size for path in CORPUS.rglob("*.json*")) <= 8_000_000
 
 
 BLAMING = [path for path in PLANS if path.parent.name == "upheld" and blamed(read_plan(path))]

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain
 from typing import Any, Final
 
-from ...histories.formats.trace import decode_note
+from ...histories.formats.json.notes import decode_note
 from ...histories.trace import FACTS, NO_FIELDS, Note, Trace
 from .lines import Event, Lines
 

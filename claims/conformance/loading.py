@@ -27,6 +27,7 @@ from ...usercode.loading import is_module, load_object, split_source
 from ...usercode.locations import relative_word
 from ...usercode.ownership import display_path
 from .catalog import suite_named
+from .description import build_described
 from .exceptions import with_exception_claim
 from .implementation import Implementation
 from .programs import build_for_program
@@ -110,7 +111,7 @@ def _python_module(origin: str) -> ModuleType:
 
         reference = f"{source}:{variable}{'.nodes' if target is implementation else ''}"
         return _as_module(origin, *build_for_service(suite, name, implementation, reference))
-    return _as_module(origin, *suite.build(name, implementation))
+    return _as_module(origin, *build_described(suite, name, implementation))
 
 
 def _as_module(name: str, system: System, claims: Sequence[SuiteClaim]) -> ModuleType:

@@ -17,6 +17,7 @@ from ...histories.errors import UsageError, no_such
 from ...impl import conformance
 from ...impl.conformance.log.reports import Duties
 from ...impl.node import Error, Reply, Rng
+from .description import build_described
 from .implementation import Implementation
 from .labs.suite import build_for_lab
 from .raft_log_programs import core_class
@@ -58,7 +59,7 @@ def build_for_program(suite: Suite, name: str, connection: Connection) -> tuple[
                 f"`{connection.name}` is a node with goroutines, and the suite {suite.name} does not test nodes; "
                 "use the host in examples/hosts/go (docs/languages.md)"
             )
-        return suite.build(name, suite.from_program(connection))
+        return build_described(suite, name, suite.from_program(connection))
     nodes = ProgramNodes(connection, (*_replies(Reply), Error), suite.notes)
     build = partial(_build_hosted, suite, name, nodes)
     if connection.executable.lab_folder:
@@ -69,7 +70,7 @@ def build_for_program(suite: Suite, name: str, connection: Connection) -> tuple[
 def _build_hosted(
     suite: Suite, name: str, nodes: ProgramNodes, implementation: Implementation
 ) -> tuple[System, Sequence[SuiteClaim]]:
-    system, claims = suite.build(name, suite.prepare(implementation))
+    system, claims = build_described(suite, name, suite.prepare(implementation))
     return replace(
         system, variants={key: replace(each, host=each.host or nodes) for key, each in system.variants.items()}
     ), claims

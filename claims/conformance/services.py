@@ -10,6 +10,7 @@ import msgspec
 
 from ...checkers.coverage import add_entries
 from ...checkers.verdict import RunChecker, Verdict
+from ...harness.campaigns.hints import ProposeHints
 from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
@@ -33,6 +34,7 @@ from ..services.checker import with_service_coverage
 from ..services.exceptions import check_no_mistakes
 from ..services.hints import hints_for
 from ..services.recovery import unless_unsent
+from .description import build_described
 from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
 from .stores.operations import LOCAL_READ
@@ -78,7 +80,7 @@ def build_for_service(
     implementation = _with_defaults(suite, implementation, service)
     if implementation.budget is None:
         implementation = replace(implementation, budget=_budget(service, suite.build(name, implementation)[0].budget))
-    system, claims = suite.build(name, implementation)
+    system, claims = build_described(suite, name, implementation)
     variant = system.variants["reference"]
     declared = {*implementation.settings, *implementation.ranges}
     if timeouts := [each for each in variant.settings if each.endswith("_ns") and each not in declared]:
@@ -102,12 +104,18 @@ def build_for_service(
         is_read=variant.is_read,
         ordered_links=variant.ordered_links,
         records_lines=False,
+        suite=variant.suite,
     )
     has_experiment = suite.name in CAP_SUITES and "partition" in system.budget.faults and max(system.sizes) > 1
     system = replace(system, variants={"reference": variant}, experiment=EXPERIMENT if has_experiment else None)
     planner.measurer.tested_system = system
     planner.measurer.has_pinned_clients = suite.name == "available-store"
-    return system, tuple(_for_service(claim, service) for claim in with_exception_claim(claims))
+    return system, claims_for_service(claims, hints_for(service))
+
+
+def claims_for_service(claims: Sequence[SuiteClaim], hints: ProposeHints | None = None) -> tuple[SuiteClaim, ...]:
+    """Return the claims of a suite as they apply to a service. `hints` is for those that have none."""
+    return tuple(_for_service(claim, hints) for claim in with_exception_claim(claims))
 
 
 def _reject(described: Service | Implementation, *options: str, why: str) -> None:
@@ -147,7 +155,7 @@ def _budget(service: Service, default: Budget) -> Budget:
     return replace(default, faults=kinds, torn="torn" in kinds, crashed_max=service.crashed_max)
 
 
-def _for_service(claim: SuiteClaim, service: Service) -> SuiteClaim:
+def _for_service(claim: SuiteClaim, hints: ProposeHints | None) -> SuiteClaim:
     assert isinstance(claim.by, Trials)
     if reason := NEEDS_NOTES if claim.notes else NOT_APPLICABLE.get(claim.id.rpartition(".")[2]):
         return replace(claim, not_applicable=reason)
@@ -156,9 +164,7 @@ def _for_service(claim: SuiteClaim, service: Service) -> SuiteClaim:
             claim, statement=NO_MISTAKES, by=replace(claim.by, checker=check_no_mistakes), forbids_only_mistakes=True
         )
     checker = _check_no_errors if claim.by.checker is check_availability else claim.by.checker
-    return replace(
-        claim, by=replace(claim.by, checker=WithCoverage(checker), hints=claim.by.hints or hints_for(service))
-    )
+    return replace(claim, by=replace(claim.by, checker=WithCoverage(checker), hints=claim.by.hints or hints))
 
 
 def _check_no_errors(evidence: Evidence) -> Verdict:

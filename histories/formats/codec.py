@@ -21,8 +21,10 @@ from ..event import MISSING, NOTHING, Event, Kind, Missing, Process, fields_of, 
 from ..field_names import plain_name
 from ..header import EMPTY_HEADER, Header
 from ..io.sources import Limits, Source
+from ..kept import KeptEvidence, RunRecord, find_older_evidence
 from ..outcomes.words import Meaning, is_mismatch, parse_overrides
 from ..tally import Tally
+from ..trace import Note, Trace
 from ..values import Map, Value
 from .log_lines import LogLines, mark_explainable
 from .lookalikes import Lookalikes
@@ -112,6 +114,7 @@ class PartialHistory:
         time_units: The units in which a table's times were read, or `date` for dates and Unix times.
         has_guessed_unit: Whether the name of a time column lacks its unit.
         is_part: Whether other files belong to the same history, so that a constant column may differ there.
+        record, node_notes: What a kept file has besides its history.
     """
 
     def __init__(
@@ -140,6 +143,8 @@ class PartialHistory:
         self.time_origin: int | None = None
         self.time_units: set[str | None] = set()
         self.is_part = self.has_guessed_unit = False
+        self.record: RunRecord | None = None
+        self.node_notes: list[Note] = []
         self._builder = ColumnsBuilder()
         self._lines, self._indices = array("q"), array("q")
         self._open: dict[Process, str | None] = {}
@@ -317,6 +322,12 @@ class PartialHistory:
     @property
     def _lookalikes(self) -> Lookalikes:
         return Lookalikes(has_final_commas=self.log_lines.has_final_commas)
+
+    def kept_evidence(self, path: str | None) -> KeptEvidence | None:
+        """Return what the file at `path` keeps for deciding a claim, or None if it is a plain history."""
+        if self.record is None:
+            return find_older_evidence(self.header, path)
+        return KeptEvidence(self.record, Trace(self.node_notes, nodes=self.record.nodes))
 
     def final_header(self, header: Header) -> Header:
         """Return `header` with what the finished events reveal about real-time order."""

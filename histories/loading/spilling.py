@@ -63,6 +63,8 @@ class SpillingHistory(PartialHistory):
             MalformedHistory: The events cannot be paired.
         """
         self._report_doubts((*self.tally.entries(), *self.coverage))
+        if self.record is not None:
+            self._warn("only the history is written, without the notes and the claims that were kept with it")
         if len(self._file):
             self._spill()
             if (

@@ -9,7 +9,7 @@ from typing import Final
 
 from ..columnar.columns import ABSENT
 from ..coverage import NO_COVERAGE
-from ..errors import MalformedHistory
+from ..errors import MalformedHistory, input_error
 from ..formats.codec import PartialHistory
 from ..formats.registry import detect_format
 from ..formats.remnants import report_remnants
@@ -72,6 +72,8 @@ class Spool:
                 if problem.code != "all-skipped":
                     raise
                 history = History.of_events(())  # the parse function may accept a later record
+        if history.kept is not None:
+            raise input_error(self._name, "this file was kept for a claim, and does not grow; omit --follow")
         self._has_keys = bool((history.columns.key != ABSENT).any())
         return history
 

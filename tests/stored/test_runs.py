@@ -96,7 +96,7 @@ def test_a_run_is_listed_shown_and_reported(run, upheld):
 def test_a_plan_keeps_its_contents_in_the_current_format(path):
     saved, plan = json.loads(path.read_text()), read_plan(path)
     written = json.loads(write_plan(plan))
-    assert (saved["upheld"], written["upheld"]) == (1, 2)
+    assert saved["upheld"] <= written["upheld"] == 2
     for name in ("system", "seed", "nodes", "operations", "faults", "links", "disks", "phases", "claims"):
         assert written[name] == saved[name]
     assert parse_plan(write_plan(plan)) == plan

@@ -36,7 +36,7 @@ COMMAND_RESULTS = (
 )
 """The results of commands and worlds, which no public signature names."""
 
-NOT_RESULTS = {"ConsistencyCheck", "IsolationCheck", "StoredRun", "StoredSearch"}
+NOT_RESULTS = {"ConsistencyCheck", "IsolationCheck", "RecordedVerdict", "StoredRun", "StoredSearch"}
 """Checkers that remember their verdicts, and records of the store."""
 
 HOLDS_VERDICT = re.compile(r"\b(Verdict|ClaimResult)\b")

@@ -7,6 +7,7 @@
 `process`, `type` and `f` are required, except in transactions (see `transactions`). `key`, `value`, `time`, `session`,
 `node` and `error` are optional, and any other field is preserved in `extra`.
 Events are ordered by `index` if each has a distinct one, and otherwise by line.
+A kept file also has lines with notes; see `histories/kept_files.py`.
 """
 
 from __future__ import annotations
@@ -32,6 +33,8 @@ from ..line_based.writer import format_lines, optional_field, time_field, traili
 from ..parsing.timestamps import TIME_MAX
 from ..transactions import is_transaction_event
 from .fast_path import add_json_lines
+from .kept_header import RECORD_FIELD, decode_record
+from .notes import decode_note
 from .positions import index_is_position, with_position
 
 NAME = "jsonl"
@@ -186,6 +189,8 @@ def add_object(fields: dict[str, Any], line: int, draft: PartialHistory) -> None
     """
     if "upheld" in fields and "type" not in fields:
         add_header(fields, draft)
+    elif draft.record is not None and "process" not in fields:
+        draft.node_notes.append(decode_note(fields, draft.limits.depth_max))
     else:
         add_fields(fields, line, draft)
 
@@ -224,6 +229,9 @@ def add_header(fields: dict[str, Any], draft: PartialHistory) -> None:
     extra = {
         name: frozen_field(fields, name, depth_max)
         for name in fields
-        if name not in {*_HEADER_TYPES, "initial", "initial_by_key", "upheld"}
+        if name not in {*_HEADER_TYPES, "initial", "initial_by_key", "upheld", RECORD_FIELD}
     }
+    if RECORD_FIELD in fields:
+        draft.record = decode_record(fields[RECORD_FIELD])
+        draft.lenient = False  # A claim cannot be decided on a part of the file.
     draft.header = Header(**standard, extra=Map(extra))

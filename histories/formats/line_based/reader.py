@@ -91,7 +91,7 @@ def skip_other_output(line: bytes, number: int, draft: PartialHistory, head: byt
     from ..embedded_events import extract_event  # noqa: PLC0415  # only for logs
 
     log, text = draft.log_lines, line.decode(errors="replace")
-    if not extract_event(line + b"\n").isspace():
+    if draft.record is not None or not extract_event(line + b"\n").isspace():
         return False
     if not log.is_log:
         first_lines = head.decode(errors="replace").split("\n")
@@ -118,7 +118,7 @@ def _read_last(line: bytes, number: int, draft: PartialHistory, parse: Parse, *,
             return
     except MalformedHistory as problem:
         is_truncated = not (_CLOSED.search(line) and _is_balanced(line))
-        draft.skip_or_raise(_truncation_error(problem, number) if is_truncated else problem.located(line=number))
+        draft.skip_or_raise(_truncation_error(problem, number, draft) if is_truncated else problem.located(line=number))
         return
     message = f"the last line has no newline and may be truncated: {truncated.word} may be the start of a longer word"
     from .truncation import TRUNCATION_HINT  # noqa: PLC0415  # rarely needed
@@ -142,11 +142,12 @@ def _is_balanced(line: bytes) -> bool:
     return all(line.count(opening) == line.count(closing) for opening, closing in (b"{}", b"[]", b"()"))
 
 
-def _truncation_error(problem: MalformedHistory, line: int) -> MalformedHistory:
+def _truncation_error(problem: MalformedHistory, line: int, draft: PartialHistory) -> MalformedHistory:
     """Return `problem` reworded as the error for a truncated last line."""
+    remedy = "pass --lenient to skip the line" if draft.record is None else "copy the file again"
     return MalformedHistory(
         f"the last line is truncated: {problem.problem}",
         line=line,
         field=problem.field,
-        hint="The writer was probably interrupted; pass --lenient to skip the line",
+        hint=f"The writer was probably interrupted; {remedy}",
     )
