@@ -7,6 +7,7 @@ such as a value that was cut off, is left as it is.
 from __future__ import annotations
 
 import ast
+import re
 import warnings
 from typing import Final
 
@@ -14,6 +15,10 @@ from ..histories.steps import Tree, format_tree
 
 PARSED_WIDTH_MAX: Final = 2_000
 ROUTING_FIELDS: Final = frozenset({"msg_id", "in_reply_to", "call_id", "reply_to_call"})
+
+PLACEHOLDER: Final = r"<[^<>]*>"
+PIECE: Final = re.compile(rf"""'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|{PLACEHOLDER}|.""", re.DOTALL)
+CLOSERS: Final = {"(": ")", "[": "]", "{": "}"}
 
 
 def _parse(text: str) -> ast.expr | None:
@@ -24,6 +29,22 @@ def _parse(text: str) -> ast.expr | None:
     except SyntaxError, ValueError, RecursionError, MemoryError:
         return None
     return node
+
+
+def parse_partial(text: str) -> ast.expr | None:
+    """Parse a value that may have placeholders such as `<3 more>`. If it was cut off, its last part is dropped."""
+    pieces = ["..." if re.fullmatch(PLACEHOLDER, each) else each for each in PIECE.findall(text)]
+    closers = ""
+    complete = 0, ""
+    for position, piece in enumerate(pieces):
+        if piece in CLOSERS:
+            closers = CLOSERS[piece] + closers
+        elif closers and piece == closers[0]:
+            closers = closers[1:]
+        elif piece == ",":
+            complete = position + 1, closers
+    end, closers = complete if closers else (len(pieces), "")
+    return _parse("".join(pieces[:end]) + closers)
 
 
 class _WithoutNames(ast.NodeTransformer):

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import groupby, takewhile
 from pathlib import Path
 from textwrap import wrap
 from typing import Any, Final, NamedTuple
 
+from ..checkers.abbreviation import scalars_in
 from ..harness.steps.blocked import BLOCKED_HEADING
 from ..histories.steps import Change, Effect, KeyStep, Raised, Selection, Step, StepRecord, Suspect
 from ..histories.text import counted
+from ..histories.values import to_json
+from ..specs.objects.cell import present
 from ..usercode.ownership import display_path
 from .final_activity import final_activity, is_liveness_failure
 from .inputs import ReportInput
@@ -55,10 +58,11 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
     head = render_verdict(verdict["claim"], {**verdict, "anomaly": {"story": explanation}}, about)
     notes = [f"also refuted: {format_names(each['claim'] for each in others)}"] if others else []
     notes += [f"note: {record.limitation}"] if record.limitation else []
+    cited = _list_cited_scalars(report_input)
     if not has_details and (suspect := record.suspect_of(selection)):
         cause = f" (cause: {suspect.step})" if suspect.step != selection.opening else ""
         notes.append(f"next: `upheld show {run} --step {selection.opening}`{cause}, --details or --all")
-        return _render_suspect(record, selection, suspect, verdict, about=about, notes=notes)
+        return _render_suspect(record, selection, suspect, verdict, about=about, notes=notes, cited=cited)
     ending = [Row(""), *_activity_rows(record)] if is_liveness_failure(verdict) else []
     notes.append(f"next: `upheld show {run} --step {selection.opening}` (state and source), or --all")
     used = _height([*head.unbroken(), *notes]) + len(ending) + 2
@@ -67,7 +71,15 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
         head = render_verdict(verdict["claim"], verdict, about)
     outcomes = [each["verdict"] for each in report_input.claim_verdicts]
     totals = unwrapped(f"{display_path(report_input.path)}: {tally(outcomes)}")
-    return Passage(head, StepRows(rows, is_shortened=True), totals, Indented(notes, "dim", by=0))
+    return Passage(head, StepRows(rows, is_shortened=True, cited=cited), totals, Indented(notes, "dim", by=0))
+
+
+def _list_cited_scalars(run: ReportInput) -> set[str]:
+    """Return the strings and numbers in the operations and notes of the counterexample, as JSON."""
+    marked = run.marked
+    operations = (each for each in run.history.operations if each.invocation in marked)
+    values = [(each.action, each.key, present(each.argument), present(each.result)) for each in operations]
+    return set(scalars_in(to_json((*values, *((note.facts, note.fields) for note in run.facts)))))
 
 
 def _render_exception(record: StepRecord, run: str) -> Prose | None:
@@ -89,6 +101,7 @@ def _render_suspect(
     *,
     about: str,
     notes: list[str],
+    cited: Collection[str],
 ) -> Prose:
     """Render the verdict, the evidence, the suspect with its source, and as many other calls as fit on the screen."""
     rows = [Row("")]
@@ -105,7 +118,7 @@ def _render_suspect(
     head = _fit_verdict(verdict, about, free - sum(map(len, others[:others_min])))
     free -= _height([*head.unbroken()])
     rows += [row for call in others[: max(free // len(first), 1)] for row in call]
-    return Passage(head, StepRows(rows, is_shortened=True), Indented(notes, "dim", by=0))
+    return Passage(head, StepRows(rows, is_shortened=True, cited=cited), Indented(notes, "dim", by=0))
 
 
 def _brief_rows(record: StepRecord, key: KeyStep) -> tuple[Row, Row]:

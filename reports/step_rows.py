@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from ..histories.steps import Change, Effect, Line, Raised, Step, StepRecord, find_subtree
+from ..histories.steps import Change, Effect, Line, Raised, Step, StepRecord, find_subtree, format_tree
 from ..histories.text import counted
-from .compact_values import count_items
+from .compact_values import PARSED_WIDTH_MAX, compact, count_items
+from .salient_fields import fit_value
 from .step_text import format_change, format_compact_change, format_effect, format_outcome, format_step, format_time
 from .text import TEXT_MIN, Prose, cell_text, pad, truncate, width_of
 
@@ -31,6 +32,8 @@ class Row(NamedTuple):
         remark: A suffix that is never shortened.
         place: A source position, or "".
         aside: A remark that is left out if the text would have to be shortened.
+        value: The recorded value with which the text ends, or "". If the row is too wide, it loses fields.
+        addresses: The sender and receiver, if that value is a message.
     """
 
     text: str
@@ -38,14 +41,20 @@ class Row(NamedTuple):
     place: str = ""
     style: str = ""
     aside: str = ""
+    value: str = ""
+    addresses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
 class StepRows(Prose):
-    """Rows that are printed in full or, with `is_shortened`, cut to one line each."""
+    """Rows that are printed in full or, with `is_shortened`, cut to one line each.
+
+    A shortened value keeps the fields with the `cited` strings and numbers, which are given as JSON.
+    """
 
     rows: Sequence[Row]
     is_shortened: bool = False
+    cited: Collection[str] = ()
 
     def unbroken(self) -> Iterator[str]:
         return ("".join(self._fit(row, WIDTH_MAX)) for row in self.rows)
@@ -67,8 +76,17 @@ class StepRows(Prose):
         available = width - width_of(place)
         if row.aside and width_of(text + remark) > available:
             return self._fit(row._replace(aside=""), width)
-        shortened = truncate(text, max(available - width_of(remark), TEXT_MIN)) + remark
+        shortened = self._shorten(row, max(available - width_of(remark), TEXT_MIN)) + remark
         return pad(shortened, available if place else 0), place
+
+    def _shorten(self, row: Row, width: int) -> str:
+        text = cell_text(row.text)
+        if row.value and width_of(text) > width:
+            forms = (compact(row.value), compact(row.value, has_names=False), row.value)
+            start = next((cell_text(row.text.removesuffix(each)) for each in forms if row.text.endswith(each)), text)
+            if value := fit_value(row.value, width - width_of(start), cited=self.cited, addresses=row.addresses):
+                return start + value
+        return truncate(text, width)
 
 
 def place_of(record: StepRecord, line: Line | None) -> str:
@@ -91,12 +109,22 @@ def heading_row(record: StepRecord, step: Step, *, is_compact: bool = False) -> 
     text = format_step(record, step, is_compact=is_compact)
     style = "bold" if step.is_call else "magenta"
     place = place_of(record, step.handler) if step.ran is None else ""  # few details of a Go node's call have a line
-    return Row(f"{step.number:>5}  {format_time(record, step.time)}  {text}", place=place, style=style)
+    row = Row(f"{step.number:>5}  {format_time(record, step.time)}  {text}", place=place, style=style)
+    return _with_message(row, record, step.message)
+
+
+def _with_message(row: Row, record: StepRecord, index: int | None) -> Row:
+    """Return a row with the message at which its text ends, if there is one."""
+    if index is None:
+        return row
+    message = record.messages[index]
+    return row._replace(value=message.text, addresses=(message.sender, message.to))
 
 
 def change_row(record: StepRecord, change: Change, *, is_compact: bool = False) -> Row:
     text = format_compact_change(change) if is_compact else format_change(change)
-    return Row(INDENT + text, place=place_of(record, change.line) + ("?" if change.is_line_guessed else ""))
+    place = place_of(record, change.line) + ("?" if change.is_line_guessed else "")
+    return Row(INDENT + text, place=place, value=format_tree(change.new or "", PARSED_WIDTH_MAX))
 
 
 def effect_row(record: StepRecord, effect: Effect, *, is_compact: bool = False) -> Row:
@@ -105,7 +133,10 @@ def effect_row(record: StepRecord, effect: Effect, *, is_compact: bool = False) 
     if applied and not applied.is_call and (effect.kind in {"note", "set_timer"} or not is_compact):
         wait = "after a sync" if applied.kind == "synced" else "delayed"
         delay = f"{wait}, at {format_time(record, applied.time)}"
-    return Row(INDENT + text, format_outcome(record, effect), place_with_callers(record, effect), aside=delay)
+    row = Row(INDENT + text, format_outcome(record, effect), place_with_callers(record, effect), aside=delay)
+    if effect.kind in {"store", "complete"}:
+        return row._replace(value=effect.value)
+    return _with_message(row, record, effect.message)
 
 
 def exception_row(record: StepRecord, raised: Raised) -> Row:
