@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.node_error import NodeError
-from ...histories.trace import PROPERTY, Note
+from ...histories.trace import CITED, PROPERTY, Note
 from ...histories.values import thaw
 from ...impl.node import MS, SECOND, Context
 from ...specs.objects.cell import present
@@ -28,6 +28,7 @@ from .deadline import QUIET_SCALES, compute_recovery
 from .diagnostics import machine_of
 from .nodes import ServiceNode, ServiceRun
 from .observed import RecordedCall
+from .output import format_for_trace
 from .properties import UserProperty
 
 CALL: Final = "property-call"
@@ -102,6 +103,7 @@ class Observer(ServiceNode):
         self._encoded_calls = ""
         self._sent_lines = self._sent_requests = 0
         self._stray_error: tuple[str, str, str] | None = None
+        self._cited_lines: Sequence[tuple[float, str, str]] = ()
         self._last_message: str | None = None
         self._is_late = False
         self._scale_ns = self._bound_ns = self._deadline_ns = self._latest_deadline_ns = 0
@@ -111,6 +113,7 @@ class Observer(ServiceNode):
             raised=self._on_stray_error,
             property_held=self._on_held,
             property_failed=self._on_failed,
+            cited_lines=self._on_cited_lines,
             property_raised=self._on_raised,
             matched=lambda pattern, is_matched: self.diagnose(MATCHED, f"`{pattern}`", is_matched),
             checked=self._on_checked,
@@ -161,6 +164,7 @@ class Observer(ServiceNode):
     def _call(self) -> None:
         self.out.set_timer(TIMEOUT, self._bound_ns)
         self._stray_error = None
+        self._cited_lines = ()
         if self.process is None:
             self._sent_lines = self._sent_requests = 0
             super().on_start(self.out)
@@ -186,6 +190,9 @@ class Observer(ServiceNode):
         if self._names.count(name) > 1:  # each `partial` of one function needs evidence of its own
             name += f" #{self._names[: position + 1].count(name)}"
         self.diagnose(CHECKED, f"{check} in {name}", is_evaluated)
+
+    def _on_cited_lines(self, lines: Sequence[tuple[float, str, str]]) -> None:
+        self._cited_lines = lines
 
     def _on_stray_error(self, kind: str, message: str, location: str, _: str, flags: dict[str, Any]) -> None:
         """Keep the first exception that ends a thread or task, since the function may return in spite of it."""
@@ -259,6 +266,9 @@ class Observer(ServiceNode):
         # The function may have seen the effects of a later step of the script, of which it was not told.
         is_outdated = kernel.plan.script and len(kernel.history) > self._history_length
         if not is_outdated:
+            # Only a full trace has these notes, so no digest depends on them.
+            for time_s, node, text in self._cited_lines:
+                kernel.transport(self.name, CITED, round(time_s * SECOND), node, format_for_trace(text))
             kernel.note(self.name, PROPERTY, tuple(result))
         self.out.cancel_timer(TIMEOUT)
         if self._remaining and outcome != "fails" and not is_outdated:

@@ -24,7 +24,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         connection: The number of the TCP connection, or None.
         arrived_ns: When the traffic arrived, or None.
         losses: The cause of each lost transmission.
-        is_marked: Whether it is an operation of the counterexample.
+        is_marked: Whether it is an operation of the counterexample, or a printed line that a failed property cites.
         protocol, request, reply: For an exchange, `http`, `resp`, `postgres` or `sqlite`, and its two texts.
         fate: For an exchange, `answered`, `late`, `never-read`, `given-up`, `reset`, `refused` or `unanswered`.
         caller: The client whose call caused it, if that is known.

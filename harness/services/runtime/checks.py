@@ -12,11 +12,11 @@ import sys
 import threading
 import warnings
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from functools import cache, partial
 from pathlib import Path
 from traceback import walk_tb
-from types import CodeType, FrameType
+from types import CodeType, FrameType, GeneratorType
 from typing import Any, TypeGuard
 
 from ....usercode.ownership import owner
@@ -32,11 +32,15 @@ class CheckTracer:
     During the call, `all` and `any` are replaced in the modules of that code.
     One tracer serves all calls, because a thread of a pool keeps the trace function with which it started.
 
+    Args:
+        on_decided: Gets the variables of a generator whose item has just decided `all` or `any`.
+
     Attributes:
         can_fail: Whether any of the functions that the last call entered could have raised `AssertionError`.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, on_decided: Callable[[Iterable[object]], None]) -> None:
+        self._on_decided = on_decided
         self._file = ""
         self._replaced: list[tuple[dict[str, Any], str]] = []
         self._own_checks: dict[str, bool] = {}
@@ -59,7 +63,7 @@ class CheckTracer:
         self.can_fail = bool(LINK.debug_event)
         with (
             warnings.catch_warnings(record=True, action="always", category=RuntimeWarning) as caught,
-            nullcontext() if LINK.debug_event else self._installed(),  # the debugger needs the trace function
+            self._installed(),
         ):
             yield
         for each in caught or ():  # a coroutine is true, whatever it would return
@@ -68,19 +72,24 @@ class CheckTracer:
 
     @contextmanager
     def _installed(self) -> Iterator[None]:
-        threading.settrace(self._on_call)
-        sys.settrace(self._on_call)
+        hook: Any = self._on_call
+        setters = threading.settrace, sys.settrace
+        if LINK.debug_event:  # the debugger needs the trace function, but a replay must cite the same lines
+            hook = self._on_debugged_call
+            setters = threading.setprofile, sys.setprofile
+        for install in setters:
+            install(hook)
         try:
             yield
         finally:
-            sys.settrace(None)
-            threading.settrace(None)
+            for install in setters:
+                install(None)
             while self._replaced:
                 namespace, name = self._replaced.pop()
                 namespace.pop(name, None)
 
     def _is_watched(self, file: str) -> bool:
-        return file == self._file or _is_user_source(file)
+        return file == self._file or is_user_source(file)
 
     def _checks_of(self, code: CodeType) -> dict[str, bool]:
         return self._own_checks if code.co_filename == self._file else self._other_checks
@@ -102,11 +111,21 @@ class CheckTracer:
             checks[name] = True
             return value
 
-        return combine(map(record, values))
+        result = combine(map(record, values))
+        frame = values.gi_frame if isinstance(values, GeneratorType) else None  # an exhausted one has no frame
+        self._on_decided([frame.f_locals.get(name) for name in frame.f_code.co_varnames] if frame else [])
+        return result
+
+    def _may_check(self, code: CodeType) -> bool:
+        return self._is_watched(code.co_filename) and code.co_name != "<module>"  # an import checks nothing
+
+    def _on_debugged_call(self, frame: FrameType, event: str, _: object) -> None:
+        if event == "call" and self._may_check(frame.f_code):
+            self._replace_all_and_any(frame.f_globals)
 
     def _on_call(self, frame: FrameType, *_: object) -> Callable[..., Any] | None:
         code = frame.f_code
-        if not self._is_watched(code.co_filename) or code.co_name == "<module>":  # an import checks nothing
+        if not self._may_check(code):
             return None
         self._replace_all_and_any(frame.f_globals)
         failures = _find_failure_classes(frame)
@@ -130,7 +149,7 @@ class CheckTracer:
 
 
 @cache
-def _is_user_source(file: str) -> bool:
+def is_user_source(file: str) -> bool:
     """Return whether this is one of the user's files. Generated code, as of a dataclass, is not."""
     return file.endswith(".py") and owner(file) == "user"
 
@@ -165,6 +184,12 @@ def _parse_statements(file: str) -> list[ast.Assert | ast.For | ast.If]:
         except SyntaxError:  # as in a file of Cython
             return []
     return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For | ast.If)]
+
+
+def list_enclosing(frame: FrameType, line: int) -> list[ast.Assert | ast.For | ast.If]:
+    """Return the assertions, loops and conditions around a line of a frame, from the inside out."""
+    statements = reversed(_parse_statements(frame.f_code.co_filename))
+    return [each for each in statements if each.lineno <= line <= (each.end_lineno or 0)]
 
 
 def _always_fails(statement: ast.stmt, failures: Collection[str]) -> bool:
@@ -222,9 +247,7 @@ def explain_assertion(error: BaseException, calls: Sequence[object]) -> tuple[st
     """
     _, message, location = describe(error)
     frame, line = list(walk_tb(error.__traceback__))[-1]
-    statements = [each for each in _parse_statements(frame.f_code.co_filename) if not isinstance(each, ast.If)]
-    statements.reverse()
-    enclosing = [each for each in statements if each.lineno <= line <= (each.end_lineno or 0)]  # from the inside out
+    enclosing = [each for each in list_enclosing(frame, line) if not isinstance(each, ast.If)]
     if not enclosing or not isinstance(enclosing[0], ast.Assert):
         return location, message, None
     parts = [each.target if isinstance(each, ast.For) else each for each in enclosing]

@@ -13,10 +13,11 @@ from typing import Any, NoReturn
 from ....histories.node_error import NodeError
 from ....usercode.blame import is_pytest_failure
 from ...commands.server import Server
-from ..observed import ObservedRun, OutputSearch, PrintedLine, RecordedCall, RecordedRequest
+from ..observed import ObservedRun, PrintedLine, RecordedCall, RecordedRequest
 from ..properties import UserProperty
 from .assertions import pop_ignored_errors
 from .checks import CheckTracer, explain_assertion
+from .cited_lines import CitingSearch
 from .errors import describe, locate, scrub
 from .link import LINK
 from .scheduler import wait
@@ -28,17 +29,19 @@ class PropertyCaller:
     def __init__(self) -> None:
         self._requests: deque[tuple[int, str, float]] = deque()
         self._output: list[PrintedLine] = []
-        self._search = OutputSearch()
+        self._search = CitingSearch()
         self._served: list[RecordedRequest] = []
         self._runner = asyncio.Runner()
-        self._tracer = CheckTracer()
+        self._tracer = CheckTracer(self._search.on_decided)
         LINK.handlers["observe"] = lambda *request: self._requests.append(request)
         LINK.handlers["printed"] = self._on_printed
         LINK.handlers["served"] = lambda requests: self._served.extend(starmap(RecordedRequest, requests))
 
     def _on_printed(self, finished: Sequence[Iterable[Any]], unfinished: Sequence[Iterable[Any]]) -> None:
         """Add the new lines. Those without a newline may still grow, so the next event replaces them."""
-        self._output[self._search.finished_count :] = map(PrintedLine._make, (*finished, *unfinished))
+        lines = [*map(PrintedLine._make, (*finished, *unfinished))]
+        self._output[self._search.finished_count :] = lines
+        self._search.add(lines)
         self._search.finished_count += len(finished)
 
     def run(
@@ -64,6 +67,7 @@ class PropertyCaller:
 
     def _call(self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall]) -> tuple[Any, ...]:
         """Call a function, and return the effect that reports its result."""
+        self._search.forget_uses()
         try:
             with self._tracer.tracing(user.code.co_filename if user.code else ""):
                 result = self._evaluate(user, run)
@@ -72,10 +76,12 @@ class PropertyCaller:
         except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
             cause = _find_cause(error)
             if _is_violation(cause):
+                self._search.cite(cause)
                 return "property_failed", *explain_assertion(cause, calls)
             return "property_raised", *describe(cause)
         LINK.emit("checked", "an assertion or a result", result is not None or self._tracer.can_fail)
         if not holds:
+            self._search.cite(None)
             code = user.code
             location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
             return "property_failed", location, f"it returned {shown}", None
