@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, ClassVar, NamedTuple
 
 from ...histories.trace import LIFECYCLE, TRANSPORT, Note
@@ -11,7 +11,7 @@ from ..grouping import group_by
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly
-from .log_state import KnownLog, LogChange, LogEntry, Members, Quorum
+from .log_state import KnownLog, LogChange, LogEntry, Members, Quorum, is_same
 from .paxos import ballot_of
 from .replicas import LogProperty
 
@@ -51,11 +51,12 @@ class Durable(LogProperty):
         """Check an entry when it is promised, and again whenever a disk loses entries or the membership changes."""
         if self._loss is not None and (note.node, note.time) != (self._loss[0].node, self._loss[0].time):
             return self.conclude()
+        if change.committed_members is not None:
+            self._committed_members = change.committed_members
         if change.quorum is not None and note.kind == self.status and (anomaly := self._promise(note, change.quorum)):
             return anomaly
         if change.all_logs is None:
             return None
-        self._committed_members = change.committed_members or self._committed_members
         cause = note if self._loss is None else self._loss[0]
         if change.committed_members is not None:
             anomaly = self._recheck(cause, change.all_logs, 1, "is not on a majority of the new members")
@@ -72,12 +73,14 @@ class Durable(LogProperty):
     def _promise(self, note: Note, quorum: Quorum) -> Anomaly | None:
         self.checked += 1
         index, term = number(note, "index"), number(note, "term")
-        self._promises.setdefault((index, term), _Promise(note, quorum.in_force))
-        if any(configuration.has_majority(quorum.holders) for configuration in quorum.in_force):
+        promise = _Promise(note, quorum.in_force)
+        self._promises.setdefault((index, term), promise)
+        in_force = self._now_in_force(promise)
+        if any(configuration.has_majority(quorum.holders) for configuration in in_force):
             return None
-        copies = _describe_holders(quorum.holders, quorum.in_force)
+        copies = _describe_holders(quorum.holders, in_force)
         headline = f"{note.node} {self.verb} index {index} of term {term}; {copies}:"
-        notes = dict.fromkeys((*_notes_of(quorum.holders, quorum.in_force), note))
+        notes = dict.fromkeys((*_notes_of(quorum.holders, in_force), note))
         return anomaly_from_notes("too-few-disks", headline, *notes, because=self.rule)
 
     def _recheck(self, note: Note, logs: Mapping[str, KnownLog], lost_from: int, why: str) -> Anomaly | None:
@@ -153,6 +156,7 @@ class _Disk:
         elif self.recovered is not None:
             self.acceptances, self.recovered = self.recovered, None
             self.snapshot = number(note, "snapshot_index") if note.kind == "restored" else 0
+            self.observe(note)  # the first note of a node with an empty disk may be that of a snapshot
             return True
         elif note.kind in {"compacted", "installed"}:
             self.snapshot = max(self.snapshot, number(note, "index"))
@@ -168,11 +172,19 @@ def _record_acceptance(acceptances: dict[int, Note], note: Note) -> None:
         acceptances[number(note, "slot")] = note
 
 
+class _Acknowledgement(NamedTuple):
+    """The first acknowledgement of a slot, and the values that were on a majority then (None if snapshots were)."""
+
+    note: Note
+    durable_values: Collection[Any] | None
+
+
 class SlotsDurable(SafetyProperty):
     """Checks that the slot of each command is on a majority of disks from its acknowledgement on.
 
     A disk holds a slot through an acceptance or a snapshot that covers it. The counted acceptances must have the same
-    value. A node that is down or has not yet reported what it restored counts as holding what it held before.
+    value, which must not change after the acknowledgement. A node that is down or has not yet reported what it restored
+    counts as holding what it held before.
     """
 
     name = "decrees-durable"
@@ -180,21 +192,40 @@ class SlotsDurable(SafetyProperty):
 
     def _begin(self) -> None:
         self._disks: dict[str, _Disk] = {node: _Disk() for node in self.nodes}
-        self._acknowledged: dict[int, Note] = {}
+        self._acknowledged: dict[int, _Acknowledgement] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        """Check an acknowledgement now, and again whenever a disk may have lost data."""
+        """Check an acknowledgement now, and again whenever a disk may have lost data or has replaced its value."""
         if note.kind in TRANSPORT or (self.nodes and note.node not in self.nodes):  # a client has no disk
             return None
-        has_lost = self._disks.setdefault(note.node, _Disk()).observe(note)
-        if note.kind == "acknowledged":
-            self.checked += 1
-            slot = number(note, "index")
-            self._acknowledged.setdefault(slot, note)
-            return None if self._is_durable(slot) else self._explain("too-few-disks", slot, note)
+        disk = self._disks.get(note.node) or self._disks.setdefault(note.node, _Disk())
+        replaces = note.kind == "accepted" and self._replaces_acknowledged(disk, note)
+        has_lost = disk.observe(note)
+        if note.kind == "acknowledged" and (anomaly := self._acknowledge(note)):
+            return anomaly
         if has_lost:
-            lost = next((slot for slot in self._acknowledged if not self._is_durable(slot)), None)
-            return None if lost is None else self._explain("acknowledged-lost", lost, self._acknowledged[lost], note)
+            return self._recheck(self._acknowledged, note)
+        return self._recheck([number(note, "slot")], note) if replaces else None
+
+    def _replaces_acknowledged(self, disk: _Disk, note: Note) -> bool:
+        slot = number(note, "slot")
+        if slot not in self._acknowledged or slot not in disk.acceptances:
+            return False
+        return not is_same(disk.acceptances[slot].fact("value"), note.fact("value"))
+
+    def _acknowledge(self, note: Note) -> Anomaly | None:
+        self.checked += 1
+        slot = number(note, "index")
+        values = self._durable_values(slot)
+        self._acknowledged.setdefault(slot, _Acknowledgement(note, values))
+        return None if values is None or values else self._explain("too-few-disks", slot, None, note)
+
+    def _recheck(self, slots: Iterable[int], note: Note) -> Anomaly | None:
+        for slot in slots:
+            acknowledgement, acknowledged = self._acknowledged[slot]
+            values = self._durable_values(slot)
+            if values is not None and not any(acknowledged is None or value in acknowledged for value in values):
+                return self._explain("acknowledged-lost", slot, acknowledged, acknowledgement, note)
         return None
 
     def _acceptances(self, slot: int) -> dict[Any, list[Note]]:
@@ -203,13 +234,16 @@ class SlotsDurable(SafetyProperty):
         )
         return group_by(acceptances, lambda note: identity(note.fact("value")))
 
-    def _is_durable(self, slot: int) -> bool:
-        covered = sum(slot <= disk.snapshot for disk in self._disks.values())
-        largest_group = max(map(len, self._acceptances(slot).values()), default=0)
-        return 2 * (covered + largest_group) > len(self._disks)
+    def _durable_values(self, slot: int) -> list[Any] | None:
+        """Return the values that may be on a majority of the disks, or None if snapshots alone are a majority."""
+        needed = len(self._disks) // 2 + 1 - sum(slot <= disk.snapshot for disk in self._disks.values())
+        if needed <= 0:
+            return None
+        return [value for value, notes in self._acceptances(slot).items() if len(notes) >= needed]
 
-    def _explain(self, kind: str, slot: int, *notes: Note) -> Anomaly:
-        largest_group = max(self._acceptances(slot).values(), key=len, default=[])
+    def _explain(self, kind: str, slot: int, values: Collection[Any] | None, *notes: Note) -> Anomaly:
+        groups = [group for value, group in self._acceptances(slot).items() if values is None or value in values]
+        largest_group = max(groups, key=len, default=[])
         holders = [note.node for note in largest_group]
         holders += [node for node, disk in self._disks.items() if slot <= disk.snapshot]
         copies = _describe_copies(sorted(holders), len(self._disks), is_upper_bound=False)

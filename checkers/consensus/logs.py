@@ -69,7 +69,7 @@ class LogMatching(LogProperty):
         super()._begin()
         self._installs: dict[str, Note] = {}
         self._first: dict[tuple[int, int], LogEntry] = {}
-        self._committed: dict[int, LogEntry] = {}
+        self._committed: dict[tuple[int, int], LogEntry] = {}
         self._restarts: dict[str, Note] = {}
         self._notes_repaired_logs = not self.sparse
         self._after_snapshots: dict[tuple[str, int], tuple[Note, LogEntry | None]] = {}
@@ -77,7 +77,7 @@ class LogMatching(LogProperty):
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
         """Compare each added entry with the first entry seen at its index and term."""
         if note.kind == "committed":
-            self._committed |= {entry.index: entry for entry in change.committed}
+            self._committed |= {(entry.index, entry.term): entry for entry in change.committed}
         elif note.kind == "acknowledged":
             self._notes_repaired_logs = True
         elif note.kind == "installed":
@@ -104,12 +104,16 @@ class LogMatching(LogProperty):
 
     def conclude(self) -> Anomaly | None:
         """Return an anomaly if a node restored an entry that does not follow its snapshot."""
-        if not self._notes_repaired_logs:
+        if not self._notes_repaired_logs or not self._after_snapshots:
             return None
+        by_index = {entry.index: entry for entry in self._committed.values()}
         for restart, entry in self._after_snapshots.values():
             first = self._first.get((entry.index, entry.term)) if entry else None
-            last = self._committed.get(number(restart, "snapshot_index"))
-            if first and last and first.previous_term not in {None, last.term}:
+            last = by_index.get(number(restart, "snapshot_index"))
+            if first is None or last is None or first.previous_term is None:
+                continue
+            # If agreement is violated, the snapshot may end in any of the entries that were committed at its index.
+            if (last.index, first.previous_term) not in self._committed:
                 headline = (
                     f"{first.note.node} has the entry of index {first.index}, term {first.term}, after an entry of term "
                     f"{first.previous_term}; {restart.node} restores it after a snapshot that ends in term {last.term}:"

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from ...histories.trace import Note
-from ...histories.values import Value, identity, to_json
+from ...histories.values import Value, identity, same, to_json
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, malformed_note, number
 from ..verdict import Anomaly
@@ -85,7 +85,7 @@ class PromisesKept(SafetyProperty):
 
     def _begin(self) -> None:
         self._promises: dict[str, dict[int | None, _Promise]] = {}
-        self._accepted: set[tuple[str, int | None, Ballot]] = set()
+        self._accepted: dict[tuple[str, int | None, Ballot], list[Value]] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind not in {"promised", "accepted", "restored"}:
@@ -105,10 +105,13 @@ class PromisesKept(SafetyProperty):
         return None
 
     def _is_repeated(self, note: Note, ballot: Ballot) -> bool:
-        key = (note.node, slot_of(note), ballot)
-        is_repeated = key in self._accepted
-        self._accepted.add(key)
-        return is_repeated
+        """Record an acceptance, and return whether the node has already accepted this value at this ballot."""
+        values = self._accepted.setdefault((note.node, slot_of(note), ballot), [])
+        value = note.fact("value")
+        if values and any(same(value, earlier) for earlier in values):
+            return True
+        values.append(value)
+        return False
 
 
 def _explain_broken_promise(promise: _Promise, ballot: Ballot, note: Note) -> Anomaly:

@@ -124,6 +124,7 @@ class PromisedByQuorum(SafetyProperty):
         self._promises: dict[tuple[Ballot, int | None], dict[str, Note]] = {}
         self._interrupted: set[str] = set()
         self._lowest: Ballot | None = None
+        self._unless_lowest: Anomaly | None = None  # the violation if a lower ballot appears later
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Record a promise, or count the promises for an acceptance."""
@@ -132,13 +133,22 @@ class PromisedByQuorum(SafetyProperty):
         if note.kind not in {"promised", "accepted", "restored"}:
             return None
         ballot, slot = ballot_of(note), slot_of(note)
-        self._lowest = min(ballot, self._lowest or ballot)
+        if self._lowest is None or ballot < self._lowest:
+            self._lowest = ballot
+            if self._unless_lowest is not None:
+                return self._unless_lowest
         if note.kind != "accepted":
             self._promises.setdefault((ballot, slot), {}).setdefault(note.node, note)
             return None
-        if ballot == self._lowest or 2 * len(self._interrupted) > len(self.nodes):
+        if 2 * len(self._interrupted) > len(self.nodes):
+            return None
+        if ballot == self._lowest:
+            self._unless_lowest = self._unless_lowest or self._count_promises(note, ballot, slot)
             return None
         self.checked += 1
+        return self._count_promises(note, ballot, slot)
+
+    def _count_promises(self, note: Note, ballot: Ballot, slot: int | None) -> Anomaly | None:
         promises = self._promises.get((ballot, None), {}) | self._promises.get((ballot, slot), {})
         if 2 * len(self._interrupted.union(promises)) > len(self.nodes):
             return None

@@ -141,6 +141,8 @@ class Replicas:
             latest_term = replica.term if latest_term is None else min(replica.term, latest_term)
         is_first, self._highest_commit = index > self._highest_commit, max(self._highest_commit, index)
         has_counted = is_first or (change.leads is not None and self.is_complete("term"))
+        if replica.leads is not None and not self.is_complete("configured"):
+            has_counted = True  # even if it was deposed unnoticed, the entry needs a majority of the same members
         entry = replica.log.get(index)
         if entry is None or not has_counted:
             return replace(change, term=latest_term)

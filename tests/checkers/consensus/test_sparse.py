@@ -87,6 +87,14 @@ def test_leader_completeness(text: str, expected: str) -> None:
     cases(
         ("on two of three", COMMITTED + "n3 committed 1 1", "upheld"),
         ("on one of three", "n1 appended 1 1 a; n1 committed 1 1", "too-few-disks"),
+        (
+            "a stale leader commits a lower index alone",
+            (
+                "n3 leads 1; n3 appended 1 1 x; n1 leads 2; n1 appended 1 2 a; n2 appended 1 2 a; n1 committed 1 2;"
+                "n3 committed 1 1"
+            ),
+            "too-few-disks",
+        ),
         ("a restart says nothing", COMMITTED + RESTART + "n2 voted 2 n1", "upheld"),
         ("a restart loses it", COMMITTED + RESTART + "n2 restored 1 null 0 0", "committed-lost"),
         ("it is in a snapshot", COMMITTED + RESTART + "n2 restored 1 null 1 1", "upheld"),
