@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections import Counter
 from random import Random
 
@@ -17,8 +16,6 @@ from upheld.histories.event import Kind
 from upheld.histories.history import History, HistoryBuilder
 from upheld.histories.notation import render
 from upheld.specs.objects import Log
-
-HISTORIES = 20_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 100
 
 
 def crowded_log(seed: int, operations: int, *, lies: float = 0.0) -> History:
@@ -42,10 +39,10 @@ def crowded_log(seed: int, operations: int, *, lies: float = 0.0) -> History:
     return builder.build()
 
 
-def test_matching_agrees_with_brute_force(monkeypatch: pytest.MonkeyPatch, size) -> None:
+def test_matching_agrees_with_brute_force(monkeypatch: pytest.MonkeyPatch, seeds) -> None:
     monkeypatch.setattr(python_backend, "decide", lambda columns, _: [(None, None)] * len(columns.keys))
     seen = Counter[type]()
-    for seed in range(size(HISTORIES)):
+    for seed in seeds(200, 20_000):
         history = crowded_log(seed, 7, lies=0.5)
         monitor = run_monitor(history, Log(), "pure")
         assert (monitor.refuted is None) == is_linearizable(history, Log()), render(history)
@@ -55,7 +52,7 @@ def test_matching_agrees_with_brute_force(monkeypatch: pytest.MonkeyPatch, size)
             assert find_witness_error(verdict.witness, history, Log()) is None, render(history)
         elif isinstance(verdict, Refuted):
             assert not is_linearizable(verdict.anomaly.history, Log()), render(history)
-    assert min(seen[Upheld], seen[Refuted]) > size(HISTORIES) / 10, seen
+    assert min(seen[Upheld], seen[Refuted]) > seen.total() / 10, seen  # each has about half
 
 
 @pytest.mark.parametrize(
