@@ -17,7 +17,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any, Final
 
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.files import read_history
 from upheld.specs.generation import GenerationOptions, generate
@@ -43,7 +43,7 @@ def seconds(order: GenerationOptions) -> float | None:
         path.write_bytes(b"".join(generate(order)))
         history = read_history(path)
     began = time.process_time()
-    verdict = Linearizable(explains=False).check(history)
+    verdict = LinearizabilityCheck(explains=False).check(history)
     if isinstance(verdict, Refuted):
         raise SystemExit(f"a linearizable history was refuted: {order}")
     return time.process_time() - began if isinstance(verdict, Upheld) else None

@@ -22,7 +22,7 @@ from typing import Any, Final
 
 from honest import SUBJECTS, honest
 
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.verdict import Upheld
 from upheld.histories.files import read_history
 from upheld.histories.history import History
@@ -67,7 +67,7 @@ def time_check(name: str, model: Model[Any], history: History) -> float:
     """Return the CPU time of one check."""
     fresh = History(history.columns, header=history.header)
     began = time.process_time()
-    verdict = Linearizable(model).check(fresh)
+    verdict = LinearizabilityCheck(model).check(fresh)
     taken = time.process_time() - began
     if not isinstance(verdict, Upheld) or "search" in verdict.method:
         raise SystemExit(f"{name} was not decided by a monitor: {verdict.method}")

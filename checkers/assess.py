@@ -9,11 +9,12 @@ assumption that the verdict depends on.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import inf
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Literal
 
 from msgspec import structs
 
@@ -21,10 +22,12 @@ from ..histories.coverage import CoverageEntry
 from ..histories.errors import MalformedHistory, UsageError, input_error
 from ..histories.event import PHASES, Missing
 from ..histories.history import History
+from ..histories.text import as_names
 from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, frontier, weaker
 from ..specs.model import Model
 from ..specs.objects.base import BuiltinModel
+from ..specs.objects.registry import model_named
 from ..usercode.time_limits import TimeUp, time_limit
 from .assessment import Assessment, Question
 from .assumptions import allow_for_omissions, with_initial_value
@@ -46,12 +49,13 @@ from .initial_state import (
     validate_initial_by_key,
 )
 from .isolation.levels import LEVELS, STRICT
-from .linearizability import Linearizable
+from .linearizability import LinearizabilityCheck
 from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
 from .reads_from.relation import Outside
 from .uncertain_times import account_for_times, logger_entry, may_start_earlier, with_earlier_starts
 from .verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, undecided_on
+lazy from .closing import close_explanations  # only a refutation needs it
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -170,14 +174,14 @@ def _complete_convergence(assessment: Assessment, history: History, marked: Hist
 
 
 def check_linearizability(history: History, model: Model[Any] | str | None = None, **options: Any) -> Verdict:
-    """Check whether a history is linearizable, and return the verdict of `assess`.
+    """Check whether a history is linearizable, and return the verdict of `upheld check`.
 
     Args:
         history: The recorded client operations.
         model: A model, the name of a built-in model, or None to infer it from the history.
         options: Further fields of a `Question`, such as `accept`, `steps_max` or `timeout_s`.
     """
-    return assess(history, model=model, prefers_isolation=False, **options).verdict
+    return assess(history, model=model, **options).verdict
 
 
 def check_consistency(
@@ -247,6 +251,64 @@ def dependency_graph(history: History, model: Model[Any] | str | None = None) ->
     return assessor.assessment.dependency_graph()
 
 
+class Linearizable:
+    """Checks that each operation appears to take effect atomically, at some instant between its invocation and completion.
+
+    It has the verdicts of `check_linearizability` and of `upheld check`: Upheld with a witness, Refuted with a minimal
+    counterexample, or Undecided with a reason.
+
+    Args:
+        model: A model, the name of a built-in model, or None to infer it from the history.
+        steps_max: The maximum number of configurations to visit for each object. The default is ten million, or eight
+            times the object's operations if that is more.
+        memory_max: The memory limit of a search in bytes, by the search's own estimate. By default only `steps_max`
+            limits the configurations, and states may take 4 GiB.
+        engine: The backend, `native` (Rust core) or `pure` (Python fallback), or None for the active one.
+        outside: What the history may omit: `nothing`, the `start` state of each object, or `anything`, including writes
+            by other clients. The history is refuted only if no such omission explains it.
+        explains: Whether to explain a refutation in full. This takes longer than finding the verdict.
+        is_summary: Whether the first sentence of an explanation suffices, without the advice on null reads.
+        accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
+    """
+
+    def __init__(
+        self,
+        model: Model[Any] | str | None = None,
+        *,
+        steps_max: int | None = None,
+        memory_max: int | None = None,
+        engine: Literal["native", "pure"] | None = None,
+        outside: Outside = "nothing",
+        explains: bool = True,
+        is_summary: bool = False,
+        accept: Collection[str] = (),
+    ) -> None:
+        self.model: Model[Any] | None = model_named(model) if isinstance(model, str) else model
+        self.options: dict[str, Any] = {
+            "steps_max": steps_max,
+            "memory_max": memory_max,
+            "engine": engine,
+            "outside": outside,
+            "is_summary": is_summary or not explains,
+        }
+        self.accept = as_names(accept)
+
+    def check(self, history: History, /, *, accept: Collection[str] = ()) -> Verdict:
+        """Return the verdict on `history`, with its coverage. It is deterministic, on every platform.
+
+        Args:
+            history: The recorded client operations.
+            accept: Further names of coverage entries to accept.
+
+        Raises:
+            UsageError: The model lacks an action, or the backend is unavailable.
+            MalformedHistory: The history is invalid, or an operation lacks a required value.
+        """
+        accept = (*self.accept, *as_names(accept))
+        # The report of a run lists its faults and its size itself.
+        return check_linearizability(history, self.model, accept=accept, has_closing=False, **self.options)
+
+
 @dataclass(frozen=True, slots=True)
 class Consistent:
     """A checker for a consistency model. A model without its own checker is decided by implication from other models.
@@ -261,14 +323,18 @@ class Consistent:
     def __post_init__(self) -> None:
         family(self.model)
 
-    def check(self, history: History, /) -> Verdict:
+    def check(self, history: History, /, *, accept: Collection[str] = ()) -> Verdict:
         """Return the verdict. For a family, this is the first refuted one, else the first undecided one, else the last.
+
+        Args:
+            history: The recorded client operations.
+            accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
 
         Raises:
             UsageError: The history has no operations that the model applies to.
             MalformedHistory: The history is invalid.
         """
-        return check_consistency(history, self.model)
+        return check_consistency(history, self.model, accept=accept)
 
 
 class _Assessor:
@@ -347,13 +413,12 @@ class _Assessor:
         if refuted := [
             each for each in (self.assessment.own, *self.models.found.values()) if isinstance(each, Refuted)
         ]:
-            from .closing import close_explanations  # noqa: PLC0415  # only a refutation needs it
-
             if not is_start_checked and self._may_start_at_zero():
                 self.assessment.coverage = self.assessment.coverage.with_entries(doubt_zero_start(refuted))
             if not is_start_checked and (spread := self._start_by_key) is not None:
                 self.assessment.coverage = self.assessment.coverage.with_entries(doubt_initial_object(spread, ()))
-            close_explanations(self.assessment, self.recorded)
+            if self.question.has_closing:
+                close_explanations(self.assessment, self.recorded)
         return self.assessment
 
     def _has_ambiguous_events(self) -> bool:
@@ -543,7 +608,7 @@ class _Assessor:
             )
             return undecided_on(history, reason, checker="linearizability")
         question = self.question
-        checker = Linearizable(
+        checker = LinearizabilityCheck(
             self.inferred.model,
             steps_max=steps_max,
             memory_max=question.memory_max,

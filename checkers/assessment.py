@@ -53,12 +53,13 @@ class Question:
         weakest: Whether to name one weak consistency model that a refuted history also violates. This is much cheaper
             than `frontier`.
         is_summary: Whether the caller needs only each verdict and the first line of its explanation or reason.
+        has_closing: Whether an explanation ends with the faults and the totals of the history.
         actions: The standard name of each recorded action, where it is not detected: `{"addFirst": "push-front"}`.
         accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
         settle_ns: The time that the system needs to converge. Reads that begin this long after the last heal and the
             last write count as final.
         prefers_isolation: Whether transactions go to the isolation checker if `consistency` is None and `model` is not
-            `multi-register`. Otherwise they go to the linearizability search, which has another kind of witness.
+            `multi-register`. Otherwise they go to the linearizability search, which can follow a growing file.
         keeps_partial: Whether Ctrl-C returns the verdicts so far, if there are any, instead of raising.
     """
 
@@ -75,6 +76,7 @@ class Question:
     is_frontier_brief: bool = False
     weakest: bool = False
     is_summary: bool = False
+    has_closing: bool = True
     actions: Mapping[str, str] = field(default_factory=dict, hash=False)
     accept: Collection[str] = ()
     settle_ns: int | None = None

@@ -23,7 +23,7 @@ from ..specs.model import Model
 from .assumptions import with_initial_value
 from .evidence import EvidenceResult, count_evidence
 from .isolation.levels import CAUSAL, LEVELS, STRICT
-from .linearizability import Linearizable
+from .linearizability import LinearizabilityCheck
 from .linearizability.observed import effects_of
 from .reads_from.relation import READS, WRITES, Outside
 from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
@@ -232,7 +232,7 @@ class ConsistencyCheck:
         if verdict.checker == "isolation" and self.isolation is not None:
             return self.isolation.evidence.apply(verdict, self.history)
         if name == LINEARIZABLE and self.model is None:
-            return verdict if self.linearizable else Linearizable().require_evidence(verdict, self.history)
+            return verdict if self.linearizable else LinearizabilityCheck().require_evidence(verdict, self.history)
         return verdict if self._evidence is None else self._evidence.apply(verdict, self.history)
 
     def _reported_conclusions(self) -> dict[str, Conclusion]:
@@ -260,7 +260,9 @@ class ConsistencyCheck:
 
     def _run(self, checker: str, ids: Sequence[str]) -> None:
         if ids == [LINEARIZABLE]:
-            self.found[LINEARIZABLE] = (self.linearizable or Linearizable(outside=self.outside).decide)(self.history)
+            self.found[LINEARIZABLE] = (self.linearizable or LinearizabilityCheck(outside=self.outside).decide)(
+                self.history
+            )
         elif ids and checker == "isolation.decision" and self.isolation is not None:
             self._run_isolation(self.isolation, ids)
         elif ids and self._has_lists_or_queries:

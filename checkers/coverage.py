@@ -86,12 +86,8 @@ def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[st
 
 
 def account_for_input(verdict: Verdict, history: History, *, accept: Collection[str] = ()) -> Verdict:
-    """Return the verdict of a checker that was called directly, with the coverage of the history.
-
-    A history that comes straight from the simulator has nothing that a checker could overlook.
-    """
-    is_simulated = history.header.system is not None and history.path is None
-    return verdict if is_simulated else with_coverage(verdict, coverage_of(history), accept=accept)
+    """Return the verdict of a checker that was called directly, with the coverage of the history."""
+    return with_coverage(verdict, coverage_of(history), accept=accept)
 
 
 def decide_operations(checker: Checker, history: History) -> Verdict:

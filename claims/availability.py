@@ -163,7 +163,7 @@ def cap(
 
     Args:
         history: The history, with partitions as events of the process `nemesis`.
-        model: The sequential model, as in `linearizability.Linearizable`.
+        model: The sequential model, as in `Linearizable`.
         bound_ns: The maximum response time.
         nodes: All nodes; by default those that the history names.
     """

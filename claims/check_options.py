@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
-from ..checkers.assess import Consistent
+from ..checkers.assess import Consistent, Linearizable
 from ..checkers.consistency import LINEARIZABLE
-from ..checkers.linearizability import Linearizable
 from ..checkers.verdict import Checker, OnHistory, RunChecker, Shared, WithoutAction
 from ..specs.model import model_name
 from ..specs.objects.registry import MODELS, model_named

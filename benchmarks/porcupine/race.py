@@ -27,7 +27,8 @@ from threading import Timer
 from time import perf_counter, process_time
 from typing import NamedTuple
 
-from upheld import Linearizable, check_linearizability, read_history, write_history
+from upheld import check_linearizability, read_history, write_history
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.specs.generation import GenerationOptions, generate
 from upheld.specs.generation.planting import SCENES
 
@@ -177,7 +178,7 @@ def print_in_process(cases: Sequence[Case], porcupine: Path) -> None:
     for case in cases:
         history = read_history(case.path)
         start = process_time()
-        Linearizable(case.model, explains=False).check(history)
+        LinearizabilityCheck(case.model, explains=False).check(history)
         ours.append(process_time() - start)
     for case in cases:
         output = subprocess.run([porcupine, case.model, case.path], capture_output=True, check=True).stdout

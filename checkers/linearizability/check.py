@@ -1,8 +1,7 @@
-"""The `Linearizable` checker: it selects the model, runs the portfolio and notes the verdict's assumptions."""
+"""The check of linearizability: it selects the model, runs the portfolio and notes the verdict's assumptions."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
 from typing import Any, Literal
@@ -18,37 +17,24 @@ from ...specs.objects.kv import KeyValue
 from ...specs.objects.register import Register
 from ...specs.objects.registry import guess_model, model_named
 from ..advice import Advice
-from ..coverage import account_for_input
 from ..evidence import require_evidence
 from ..minimal import on_keys_of
 from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
-from ..uncertain_times import decide_with_uncertain_times
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 from .observed import effects_of
 from .portfolio import Options, check_history, quick_step_limit
 from .prepare import without_unknown_reads
 
 
-class Linearizable:
-    """Checks that each operation appears to take effect atomically, at some instant between its invocation and completion.
-
-    The verdict is Upheld with a `Witness`, Refuted with a minimal counterexample and its first impossible event, or
-    Undecided with the event up to which the history is verified.
+class LinearizabilityCheck:
+    """Checks operations that already have the form that the model expects. `assess` interprets a history for it.
 
     Args:
         model: A model, or the name of a built-in model. If None, use the model that the history's header names, or else
             infer one from the actions and say so in a note.
-        steps_max: The maximum number of configurations to visit for each object. The default is ten million, or eight
-            times the object's operations if that is more.
-        memory_max: The memory limit of a search in bytes, by the search's own estimate. By default only `steps_max`
-            limits the configurations, and states may take 4 GiB.
-        engine: The backend, `native` (Rust core) or `pure` (Python fallback), or None for the active one.
-        outside: What the history may omit: `nothing`, the `start` state of each object, or `anything`, including writes
-            by other clients. The history is refuted only if no such omission explains it.
+        steps_max, memory_max, engine, outside, is_summary: As in `Question`.
         explains: Whether to build a counterexample for a refutation. This takes longer than finding the verdict.
-        is_summary: Whether the first sentence of an explanation suffices, without the advice on null reads.
-        accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
     """
 
     def __init__(
@@ -61,21 +47,19 @@ class Linearizable:
         outside: Outside = "nothing",
         explains: bool = True,
         is_summary: bool = False,
-        accept: Collection[str] = (),
     ) -> None:
         self.model: Model[Any] | None = model_named(model) if isinstance(model, str) else model
         self.steps_max, self.engine, self.outside, self.explains = steps_max, engine, outside, explains
-        self.memory_max, self.is_summary, self.accept = memory_max, is_summary, accept
+        self.memory_max, self.is_summary = memory_max, is_summary
 
     def check(self, history: History, /) -> Verdict:
-        """Return the verdict on `history`, with its coverage. It is deterministic, on every platform.
+        """Return the verdict of `decide`, under the rule for evidence. It is deterministic, on every platform.
 
         Raises:
             UsageError: The model lacks an action, the model does not exist, or the backend is unavailable.
             MalformedHistory: The history is invalid, or an operation lacks a required value.
         """
-        verdict, history = decide_with_uncertain_times(self.decide, history, self.accept)
-        return account_for_input(self.require_evidence(verdict, history), history, accept=self.accept)
+        return self.require_evidence(self.decide(history), history)
 
     def require_evidence(self, verdict: Verdict, history: History) -> Verdict:
         """Return the verdict of `decide`, or an undecided one if no result could have reflected an update."""

@@ -23,7 +23,7 @@ from ...specs.initial_state import with_initial_state
 from ...specs.objects.bounded_queue import BoundedQueue
 from ...specs.objects.queue import Queue
 from ..verdict import Refuted, Upheld, Verdict, is_vacuous, undecided_on
-from .check import Linearizable
+from .check import LinearizabilityCheck
 from .prepare import call_of
 from .set_linearizability import check_set_linearizability
 
@@ -60,7 +60,7 @@ def _with_crash_events(history: History, crashes: Collection[int]) -> History:
     return History.of_events(events, header=history.header, notes=history.notes) if moved else history
 
 
-def strict(checker: Linearizable, history: History) -> Verdict:
+def strict(checker: LinearizabilityCheck, history: History) -> Verdict:
     """Check strict linearizability: an interrupted operation takes effect before the crash or never.
 
     Source: Aguilera and Frolund, 2003.
@@ -88,7 +88,7 @@ def _may_be_crash(event: Event) -> bool:
     return event.process == "nemesis" and not is_end and traits_of(event.action).node == "unknown"
 
 
-def _check_strictly(checker: Linearizable, history: History) -> Verdict:
+def _check_strictly(checker: LinearizabilityCheck, history: History) -> Verdict:
     verdict = checker.decide(history)
     if isinstance(verdict, Refuted) or not np.any(
         (history.pairing.ended == ABSENT) & (history.pairing.completion != ABSENT)
@@ -106,7 +106,7 @@ def _check_strictly(checker: Linearizable, history: History) -> Verdict:
     )
 
 
-def local(checker: Linearizable, history: History) -> Verdict:
+def local(checker: LinearizabilityCheck, history: History) -> Verdict:
     """Check local linearizability: each producer's elements, with all empty takes, are linearizable by themselves.
 
     Source: Haas et al., 2016.
@@ -152,9 +152,10 @@ def _combine_verdicts(verdicts: Sequence[Verdict], history: History) -> Verdict:
     )
 
 
-CONDITIONS: Final[Mapping[str, Callable[[Linearizable, History], Verdict]]] = {
+CONDITIONS: Final[Mapping[str, Callable[[LinearizabilityCheck, History], Verdict]]] = {
     "strict": strict,
-    "durable": Linearizable.check,  # an operation interrupted by a crash is pending (Izraelevitz, Mendes and Scott, 2016)
+    # An operation that a crash interrupts is pending (Izraelevitz, Mendes and Scott, 2016).
+    "durable": LinearizabilityCheck.decide,
     "local": local,
     "set": check_set_linearizability,
 }
@@ -168,7 +169,7 @@ MEANINGS: Final = {
 """What each of the `CONDITIONS` requires."""
 
 
-def check_condition(condition: str, checker: Linearizable, history: History) -> Verdict:
+def check_condition(condition: str, checker: LinearizabilityCheck, history: History) -> Verdict:
     """Check `history` under one of the `CONDITIONS`."""
     verdict = checker.require_evidence(CONDITIONS[condition](checker, history), history)
     return replace(verdict, checker=f"{condition}-linearizability")

@@ -65,7 +65,7 @@ UNEXPLAINED: Final = Refuted(Anomaly("not-linearizable", ()), checker="lineariza
 
 
 class Options(NamedTuple):
-    """The settings of a check, as described in `Linearizable`."""
+    """The settings of a check, as described in `LinearizabilityCheck`."""
 
     steps_max: int | None = None
     memory_max: int | None = None

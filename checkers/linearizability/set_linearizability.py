@@ -19,13 +19,13 @@ from ...specs.objects.queue import Queue
 from ..advice import RAISE_STEPS
 from ..minimal import ddmin, run_proposals
 from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
-from .check import Linearizable
+from .check import LinearizabilityCheck
 from .formatting import format_operations
 from .prepare import prepare
 from .subhistory import step_limit
 
 
-def check_set_linearizability(checker: Linearizable, history: History) -> Verdict:
+def check_set_linearizability(checker: LinearizabilityCheck, history: History) -> Verdict:
     """Check set-linearizability. The witness lists the concurrency classes of each object in order."""
     if checker.model is None or not hasattr(checker.model, "together"):
         return undecided_on(history, "not applicable: the model does not define `together`")

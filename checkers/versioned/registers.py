@@ -24,7 +24,7 @@ from ...specs.objects.versioned_register import (
     argument_fields,
 )
 from ..evidence import require_evidence
-from ..linearizability import Linearizable
+from ..linearizability import LinearizabilityCheck
 from ..linearizability.observed import effects_of
 from ..linearizability.prepare import call_of
 from ..linearizability.witness import Witness, find_witness_error
@@ -41,7 +41,7 @@ ORDERED_OPERATIONS_MIN: Final = 20
 
 @dataclass(frozen=True)
 class RegisterChecker:
-    """Checks that a history of `versioned-register` is linearizable. `Linearizable` describes the attributes."""
+    """Checks that a history of `versioned-register` is linearizable. `LinearizabilityCheck` describes the attributes."""
 
     model: VersionedRegister
     steps_max: int | None = None
@@ -79,7 +79,7 @@ class RegisterChecker:
         return replace(verdict, coverage=verdict.coverage.with_entries(_unknown_fields(history)))
 
     def _check_keys(self, history: History, model: Any) -> Verdict:
-        """Order the long keys by version if there is a `model` with numbers, and give the others to `Linearizable`."""
+        """Order the long keys by version if there is a `model` with numbers, and give the others to `LinearizabilityCheck`."""
         by_key: dict[Any, list[Operation]] = {}
         for each in history.operations if model and history.header.nil_read == "absent" else ():
             if each.outcome is not Kind.FAIL:
@@ -114,7 +114,7 @@ class RegisterChecker:
         A counterexample for a counter needs all earlier puts. So it is used only if the history has none for versions
         that rise by any amount.
         """
-        check = partial(Linearizable, steps_max=self.steps_max, outside=self.outside)
+        check = partial(LinearizabilityCheck, steps_max=self.steps_max, outside=self.outside)
         exact, increasing = self.model, self.model.with_numbering("increasing")
         if self.outside != "nothing":
             exact, increasing = exact.with_unknown_start(), increasing.with_unknown_start()
@@ -129,7 +129,7 @@ class RegisterChecker:
 
 
 def _is_well_formed(operations: Sequence[Operation], model: VersionedRegister) -> bool:
-    """Return whether the operations fit the model, and some result shows a version. `Linearizable` reports errors."""
+    """Return whether the operations fit the model, and some result shows a version. `LinearizabilityCheck` reports errors."""
     return any(shown_version(each)[0] is not None for each in operations) and all(
         each.action in model.actions and (each.action != "put" or "value" in argument_fields(call_of(model, each)))
         for each in operations

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any, Final
 
+from ...checkers.assess import Linearizable
 from ...checkers.convergence.reconvergence import Reconverges
 from ...checkers.invariants import Bank
-from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
 from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Verdict, on_history

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
-from ...checkers.linearizability import Linearizable
+from ...checkers.assess import Linearizable
 from ...checkers.verdict import Anomaly, Refuted, Verdict, all_of, on_history
 from ...specs.objects import AppendList, KeyValue
 from ..availability import UnavailableWithoutQuorum, check_availability

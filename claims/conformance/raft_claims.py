@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
+from ...checkers.assess import Linearizable
 from ...checkers.consensus.agreement import Agreement, Validity
 from ...checkers.consensus.antecedents import elections, retried_writes
 from ...checkers.consensus.application import AppliesInOrder, StateMachineSafety
@@ -25,7 +26,6 @@ from ...checkers.consensus.membership import ChangesComplete
 from ...checkers.consensus.pre_votes import CampaignsAfterPreVote
 from ...checkers.consensus.under_faults import ServesInPartitions
 from ...checkers.consensus.votes import ElectedByMajority, RemembersVotes
-from ...checkers.linearizability import Linearizable
 from ...checkers.runs.final_phase import ServesAfterHeal
 from ...checkers.runs.progress import Progress
 from ...checkers.runs.timeline import Timeline

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from ...checkers.evidence import require_evidence, vacuous
 from ...checkers.grouping import group_by
-from ...checkers.linearizability import Linearizable
+from ...checkers.linearizability import LinearizabilityCheck
 from ...checkers.staleness.decision import NoStalerThan, decide
 from ...checkers.verdict import Refuted, Upheld, Verdict, conclude, is_vacuous, most_severe
 from ...histories.event import MISSING, Event, Kind, Operation
@@ -87,7 +87,7 @@ def check_products(evidence: Evidence) -> Verdict:
     events.sort(key=lambda event: (event.time, event.kind is not Kind.INVOKE))
     by_product = group_by(events, lambda event: event.key).values()
     model = SearchedProductModel() if any(event.action == "search" for event in events) else ProductModel()
-    verdicts = [Linearizable(model).check(History.of_events(product)) for product in by_product]
+    verdicts = [LinearizabilityCheck(model).check(History.of_events(product)) for product in by_product]
     decided = [verdict for verdict in verdicts if not is_vacuous(verdict)]
     return (
         most_severe(decided, Upheld(checker="linearizability")) if decided else conclude(vacuous="no product was read")

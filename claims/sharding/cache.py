@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
-from ...checkers.linearizability import Linearizable
+from ...checkers.assess import Linearizable
 from ...checkers.runs.load_balance import BalancedRequests
 from ...checkers.verdict import Refuted, Verdict, all_of, on_trace
 from ...harness.plan import Fault, Plan, PlannedOperation

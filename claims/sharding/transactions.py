@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any, Final
 
+from ...checkers.assess import Linearizable
 from ...checkers.isolation.levels import STRICT
-from ...checkers.linearizability import Linearizable
 from ...checkers.traces.refines import Refines
 from ...checkers.verdict import on_history
 from ...harness.plan import PlannedOperation

@@ -5,7 +5,7 @@ import pytest
 from upheld import Consistent, Refuted, Undecided, Upheld, UsageError, check_linearizability, parse
 from upheld.checkers import assess as room
 from upheld.checkers.assess import assess
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.linearizability.portfolio import quick_step_limit
 from upheld.histories.history import Header
 from upheld.histories.values import Map
@@ -78,7 +78,7 @@ def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
         budgets.append(self.steps_max)
         return Undecided("the steps ran out")
 
-    monkeypatch.setattr(Linearizable, "decide", give_up)
+    monkeypatch.setattr(LinearizabilityCheck, "decide", give_up)
     found = assess(BACKWARDS)
     assert isinstance(found.verdict, Refuted)
     assert found.model_verdicts[0].implied_by
@@ -91,7 +91,7 @@ def test_a_time_limit_keeps_what_was_found_before_it(monkeypatch):
             pass
         return Undecided("the steps ran out")
 
-    monkeypatch.setattr(Linearizable, "decide", search)
+    monkeypatch.setattr(LinearizabilityCheck, "decide", search)
     right = parse("0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1")
     found = assess(right, timeout_s=0.3)
     assert isinstance(found.verdict, Undecided)

@@ -9,8 +9,8 @@ from types import ModuleType
 import msgspec
 import pytest
 
+from upheld.checkers.assess import Linearizable
 from upheld.checkers.consistency import ConsistencyCheck
-from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.errors import UsageError
 from upheld.histories.history import History

@@ -258,13 +258,10 @@ def test_monotonic_atomic_view_does_not_name_the_anomalies_of_stronger_levels(te
         assert "isolation.monotonic-atomic-view" in models.frontier().refuted
 
 
-def test_linearizability_of_registers_keeps_its_checker():
+@pytest.mark.parametrize(("model", "checker"), [(None, "isolation"), ("multi-register", "linearizability")])
+def test_the_function_and_the_command_give_transactions_to_the_same_checker(model, checker):
     history = concurrent("w x 1; r x 1")
-    assert (
-        check_linearizability(history).checker
-        == assess(history, model="multi-register").verdict.checker
-        == "linearizability"
-    )
+    assert check_linearizability(history, model).checker == assess(history, model=model).verdict.checker == checker
 
 
 def test_consistency_check_finds_the_levels_by_itself():

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from upheld.checkers.assess import Linearizable
 from upheld.checkers.inference import InferenceResult, infer
-from upheld.checkers.linearizability import Linearizable
 from upheld.checkers.verdict import verdict_name
 from upheld.histories.event import MISSING
 from upheld.histories.history import Header, History

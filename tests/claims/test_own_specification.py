@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.linearizability.check import Linearizable
+from upheld.checkers.assess import Linearizable
 from upheld.checkers.traces import refines
 from upheld.harness.campaigns.determinism_jobs import DeterminismChecks
 from upheld.harness.campaigns.store import Store

@@ -123,7 +123,7 @@ def test_a_bug_of_ours_is_no_verdict(
     upheld: Callable[..., Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     (tmp_path / "stale.txt").write_text(STALE)
-    monkeypatch.setattr("upheld.checkers.linearizability.Linearizable.decide", None)  # no frame of the user
+    monkeypatch.setattr("upheld.checkers.linearizability.LinearizabilityCheck.decide", None)  # no frame of the user
     result = upheld("check", "stale.txt")
     assert result.status == 70
     assert "TypeError" in result.err

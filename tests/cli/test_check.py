@@ -206,7 +206,7 @@ class TestABudget:
             while True:
                 pass
 
-        monkeypatch.setattr("upheld.checkers.linearizability.Linearizable.decide", search_for_ever)
+        monkeypatch.setattr("upheld.checkers.linearizability.LinearizabilityCheck.decide", search_for_ever)
         result = upheld("check", hard, "--timeout", "0.1s", "--json")
         assert result.status == 3
         assert "the time limit of 0.1 s ran out" in json.loads(result.out)["histories"][0]["verdicts"][0]["reason"]

@@ -9,7 +9,7 @@ from unittest.mock import patch
 import pytest
 
 from upheld import Linearizable, Upheld, native, read_history
-from upheld.checkers.linearizability import certificates
+from upheld.checkers.linearizability import LinearizabilityCheck, certificates
 from upheld.histories.columnar.columns import SHORT_COLUMN_MAX
 
 STALE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null\n"
@@ -19,7 +19,7 @@ def test_a_directory_confirms_counterexamples_but_adds_notes_only_if_they_are_pr
     for name in ("a.txt", "b.txt"):
         Path(name).write_text(STALE)
     with (
-        patch.object(Linearizable, "_null_read_advice", side_effect=AssertionError),
+        patch.object(LinearizabilityCheck, "_null_read_advice", side_effect=AssertionError),
         patch("upheld.checkers.weakest.find_weakest_violated", side_effect=AssertionError),
         patch.object(certificates, "confirm_counterexample", wraps=certificates.confirm_counterexample) as confirm,
     ):

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Final
 
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from upheld.histories.history import History
 from upheld.specs.consistency.lattice import Contradiction, propagate
@@ -165,7 +165,7 @@ def _verdicts(
         if asked := [name for name in names if name in wanted]:
             yield from decide(history, asked, outside=way.outside).items()
     if LINEARIZABLE in wanted:
-        yield LINEARIZABLE, Linearizable(_MODELS[way.kind], outside=way.outside).check(history)
+        yield LINEARIZABLE, LinearizabilityCheck(_MODELS[way.kind], outside=way.outside).check(history)
 
 
 def _lies(verdicts: dict[str, Verdict], truth: dict[str, bool], way: Way, *, sane: bool) -> Iterator[str]:

@@ -17,7 +17,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability import LinearizabilityCheck, find_witness_error
 from upheld.checkers.linearizability.explain import shrink as reduce
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe
 from upheld.histories.event import MISSING, Event, Kind, Operation
@@ -254,7 +254,7 @@ lies = st.lists(numbers, max_size=3)
 
 
 def verdicts(history: History, model: Any, **options: Any) -> list[Verdict]:
-    return [Linearizable(model, engine=engine, **options).check(history) for engine in ENGINES]
+    return [LinearizabilityCheck(model, engine=engine, **options).check(history) for engine in ENGINES]
 
 
 @pytest.mark.slow

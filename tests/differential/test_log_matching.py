@@ -9,7 +9,7 @@ import pytest
 from definitions.orders import is_linearizable
 
 from upheld import parse
-from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability import LinearizabilityCheck, find_witness_error
 from upheld.checkers.linearizability.monitors import log, log_matching, python_backend, run_monitor
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.event import Kind
@@ -46,7 +46,7 @@ def test_matching_agrees_with_brute_force(monkeypatch: pytest.MonkeyPatch, seeds
         history = crowded_log(seed, 7, lies=0.5)
         monitor = run_monitor(history, Log(), "pure")
         assert (monitor.refuted is None) == is_linearizable(history, Log()), render(history)
-        verdict = Linearizable(Log(), engine="pure").check(history)
+        verdict = LinearizabilityCheck(Log(), engine="pure").check(history)
         seen[type(verdict)] += 1
         if isinstance(verdict, Upheld):
             assert find_witness_error(verdict.witness, history, Log()) is None, render(history)
@@ -71,7 +71,7 @@ def test_an_unread_offset_needs_an_early_append(later_entry: str, expected: type
         3 invoke read 2
         3 ok read "a"
     """)
-    verdict = Linearizable(Log()).check(history)
+    verdict = LinearizabilityCheck(Log()).check(history)
     assert (type(verdict), verdict.method) == (expected, log.METHOD)
 
 
@@ -79,5 +79,5 @@ def test_an_unread_offset_needs_an_early_append(later_entry: str, expected: type
 def test_a_long_log_needs_no_search(engine, monkeypatch: pytest.MonkeyPatch) -> None:
     calls, decide = [], log_matching.decide
     monkeypatch.setattr(log_matching, "decide", lambda operations: calls.append(1) or decide(operations))
-    verdict = Linearizable(Log(), steps_max=1, engine=engine).check(crowded_log(0, 2_000))
+    verdict = LinearizabilityCheck(Log(), steps_max=1, engine=engine).check(crowded_log(0, 2_000))
     assert (type(verdict), verdict.method, calls) == (Upheld, log.METHOD, [1])

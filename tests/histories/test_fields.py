@@ -301,15 +301,8 @@ def test_a_saved_frame_of_operations_has_dates_in_milliseconds(tmp_path: Path, o
     assert (verdict(history), history[1].time, history.operations[2].result) == ("refuted", 1_000_000, 1)
 
 
-@pytest.mark.parametrize(
-    ("system", "path", "expected"),
-    [
-        pytest.param(None, None, "undecided", id="built in memory"),
-        pytest.param(None, "run.jsonl", "undecided", id="file"),
-        pytest.param("store", "run.jsonl", "undecided", id="file that names a system"),
-        pytest.param("store", None, "upheld", id="simulated"),
-    ],
-)
-def test_only_the_simulator_is_trusted_with_extra_fields(system: str | None, path: str | None, expected: str) -> None:
+@pytest.mark.parametrize("system", [None, "store"])
+@pytest.mark.parametrize("path", [None, "run.jsonl"])
+def test_an_extra_field_is_unchecked_wherever_the_history_comes_from(system: str | None, path: str | None) -> None:
     history = History(events({"ttl": 5}).columns, header=Header(system=system), path=path)
-    assert verdict_name(Linearizable(KeyValue()).check(history)) == expected
+    assert verdict_name(Linearizable(KeyValue()).check(history)) == "undecided"

@@ -10,6 +10,7 @@ from long_files import few_at_once
 from upheld import Linearizable, Refuted, Undecided, Upheld, check_linearizability, read_history
 from upheld.checkers.assess import assess
 from upheld.checkers.following.follower import Follower
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.uncertain_times import account_for_times
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.files import convert_history
@@ -134,8 +135,8 @@ def test_an_invalid_resolution_is_reported(resolution):
 def test_a_read_may_be_logged_before_its_write_within_one_tick():
     calls = [("a", "put", 3), ("b", "get", 3), ("b", "get", 1), ("a", "put", 1), ("b", "put", 2), ("a", "get", 2)]
     history = read(write_log([*((*call, "0.1ms", 1.001) for call in calls), LATER_READ]))
-    assert isinstance(Linearizable().decide(history.as_timed()), Refuted)
-    assert isinstance(Linearizable().decide(history.as_sequential()), Upheld)
+    assert isinstance(LinearizabilityCheck().decide(history.as_timed()), Refuted)
+    assert isinstance(LinearizabilityCheck().decide(history.as_sequential()), Upheld)
     assert isinstance(check_linearizability(history), Upheld)
 
 
@@ -212,7 +213,9 @@ def test_equal_times_are_not_called_a_clock_error(accept):
     calls = [("a", "put", 1, "x"), ("a", "get", "null", "y"), ("b", "put", 1, "y"), ("b", "get", "null", "x")]
     rows = [(client, action, value, "1ms", 5, key) for client, action, value, key in calls]
     rows = [*((client, "get", "null", "1ms", 5, "z") for client in "ab"), *rows, ("a", "get", 1, "1ms", 9, "x")]
-    verdict = Linearizable().decide(account_for_times(read(write_log(rows, SLOG.replace("key=x", "key={5}"))), accept))
+    verdict = LinearizabilityCheck().decide(
+        account_for_times(read(write_log(rows, SLOG.replace("key=x", "key={5}"))), accept)
+    )
     assert "the times are too coarse" in verdict.reason
     assert "--accept" not in verdict.reason
 

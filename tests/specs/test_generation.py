@@ -9,7 +9,7 @@ from typing import Any, TypeAlias
 
 import pytest
 
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.errors import UsageError
 from upheld.histories.event import Kind, Missing
@@ -43,12 +43,12 @@ def test_every_model_can_be_generated() -> None:
 def test_a_history_in_which_nothing_was_planted_is_upheld(made: Make, model: str, size) -> None:
     for seed in range(size(5)):
         order = GenerationOptions(model=model, operations=40, keys=1 + seed % 2, pending=0.05, failing=0.1, seed=seed)
-        assert isinstance(Linearizable().check(made(order)), Upheld), order
+        assert isinstance(LinearizabilityCheck().check(made(order)), Upheld), order
 
 
 def test_the_story_is_short_though_many_operations_are_pending(made: Make) -> None:
     order = GenerationOptions(model="kv", anomaly="stale-read", operations=1000, pending=0.01, seed=3)
-    verdict = Linearizable().check(made(order))
+    verdict = LinearizabilityCheck().check(made(order))
     assert isinstance(verdict, Refuted)
     assert [str(operation).partition(": ")[2] for operation in verdict.anomaly.operations] == [
         'put("-1") -> null',
@@ -65,7 +65,7 @@ def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, 
             model=model, anomaly=anomaly, operations=16, values=3, pending=0.1, failing=0.1, seed=seed
         )
         history = made(order)
-        verdict = Linearizable().check(history)
+        verdict = LinearizabilityCheck().check(history)
         assert isinstance(verdict, Refuted), order
         planted = history.header.extra["planted"]
         assert isinstance(planted, Map)
@@ -73,7 +73,7 @@ def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, 
         event = planted["event"]
         assert isinstance(event, int)
         assert history[event].kind is Kind.INVOKE
-        before = Linearizable().check(history[:event])
+        before = LinearizabilityCheck().check(history[:event])
         assert isinstance(before, Upheld) or before.is_vacuous, "the part before it is right"
 
 

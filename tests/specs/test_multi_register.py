@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability import LinearizabilityCheck, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import Event, Kind, Operation
@@ -47,13 +47,13 @@ def test_keys_meet_as_json_values_do() -> None:
 @pytest.mark.parametrize("steps", ["null", "1", '["r","x",null]', '[["append","x",1]]', '[["w","x"]]'])
 def test_a_transaction_that_is_made_of_something_else_is_refused(steps: str) -> None:
     with pytest.raises(MalformedHistory, match="a transaction consists of"):
-        Linearizable("multi-register").check(parse(f"0 invoke txn {steps}"))
+        LinearizabilityCheck("multi-register").check(parse(f"0 invoke txn {steps}"))
 
 
 @pytest.mark.parametrize("answer", ["null", "[]", '[["r","y",1]]', '[["r","x"]]', '[["w","x",null]]'])
 def test_an_answer_to_another_transaction_is_questioned_not_refuted(answer: str) -> None:
     with pytest.raises(MalformedHistory, match="is not a result of"):
-        Linearizable("multi-register").check(parse(f'0 invoke txn [["r","x",null]]\n0 ok txn {answer}'))
+        LinearizabilityCheck("multi-register").check(parse(f'0 invoke txn [["r","x",null]]\n0 ok txn {answer}'))
 
 
 def test_reads_and_writes_are_guessed_from_their_form_and_appends_are_not_taken_for_them() -> None:
@@ -99,7 +99,7 @@ def test_transactions_whose_values_nobody_saw_cost_no_search() -> None:
     written = '0 invoke txn [["w","x",0],["w","y",0]]\n0 ok txn [["w","x",0],["w","y",0]]'
     for seen, expected in ((0, Upheld), (None, Refuted)):
         text = "\n".join([*lost, written, read.format("null" if seen is None else seen)])
-        assert isinstance(Linearizable(MultiRegister(), steps_max=1_000).check(parse(text)), expected)
+        assert isinstance(LinearizabilityCheck(MultiRegister(), steps_max=1_000).check(parse(text)), expected)
 
 
 # --- the definition
@@ -173,7 +173,7 @@ def test_the_verdict_is_that_of_the_definition() -> None:
     for _ in range(600):
         history = some_history(random)
         expected = is_strictly_serializable(history.operations)
-        verdict = Linearizable(MultiRegister()).check(history)
+        verdict = LinearizabilityCheck(MultiRegister()).check(history)
         assert isinstance(verdict, Refuted) != expected, list(map(str, history.operations))
         assert not isinstance(verdict, Undecided) or verdict.is_vacuous
         if isinstance(verdict, Upheld):

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.verdict import Refuted, verdict_name
 from upheld.histories.event import Kind, Operation
 from upheld.histories.history import History
@@ -39,7 +39,7 @@ def test_each_lock_has_its_rule(text: str, mutex: str, owned: str, reentrant: st
             f"{process} ok {action} {told}",
         ]
     for name, expected in (("mutex", mutex), ("owned-mutex", owned), ("reentrant-mutex", reentrant)):
-        assert verdict_name(Linearizable(name).check(parse("\n".join(lines)))) == expected, name
+        assert verdict_name(LinearizabilityCheck(name).check(parse("\n".join(lines)))) == expected, name
 
 
 @pytest.mark.parametrize(
@@ -57,12 +57,12 @@ def test_a_fence_is_higher_for_each_new_holder(fences: Sequence[int | None], exp
     for process, fence in enumerate(fences):
         answer = f"{process} info acquire" if fence is None else f"{process} ok acquire {fence}"
         text += f"{process} invoke acquire\n{answer}\n1{process} invoke release {process}\n1{process} ok release\n"
-    assert verdict_name(Linearizable(FencedMutex()).check(parse(text))) == expected
+    assert verdict_name(LinearizabilityCheck(FencedMutex()).check(parse(text))) == expected
 
 
 def test_the_story_says_who_holds_the_lock() -> None:
     text = "0 invoke acquire n1\n0 ok acquire\n1 invoke acquire n2\n1 ok acquire"
-    verdict = Linearizable("owned-mutex").check(parse(text))
+    verdict = LinearizabilityCheck("owned-mutex").check(parse(text))
     assert isinstance(verdict, Refuted)
     assert 'the lock is held by "n1"' in str(verdict.anomaly)
 
@@ -124,7 +124,7 @@ def test_a_lock_is_its_definition(name: str) -> None:
     for _ in range(250):
         history = random_history(random)
         expected = by_definition(history, name)
-        checker = Linearizable(MODELS[name]())
+        checker = LinearizabilityCheck(MODELS[name]())
         assert verdict_name(checker.decide(history)) == expected, list(map(str, history.operations))
         verdict = checker.check(history)
         assert verdict_name(verdict) == expected or (expected == "upheld" and verdict.is_vacuous)

@@ -3,7 +3,7 @@
 import pytest
 
 from upheld import Refuted, Upheld, parse
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.specs.objects.configurable_counter import ConfigurableCounter, CounterAction
 
 WORDS = {
@@ -21,11 +21,11 @@ WORDS = {
 def test_an_action_answers_with_the_sum_before_or_after_it(action: str, right: int, wrong: int) -> None:
     for answer, verdict in ((right, Upheld), (wrong, Refuted)):
         text = f"0 invoke deposit 5\n0 ok deposit\n0 invoke {action}\n0 ok {action} {answer}"
-        assert isinstance(Linearizable(ConfigurableCounter(WORDS)).check(parse(text)), verdict)
+        assert isinstance(LinearizabilityCheck(ConfigurableCounter(WORDS)).check(parse(text)), verdict)
 
 
 def test_where_it_began_is_told_by_the_first_answer() -> None:
     text = "0 invoke get_and_increment\n0 ok get_and_increment 7\n1 invoke value\n1 ok value "
-    checker = Linearizable(ConfigurableCounter(WORDS), outside="start")
+    checker = LinearizabilityCheck(ConfigurableCounter(WORDS), outside="start")
     assert isinstance(checker.check(parse(f"{text}8")), Upheld)
     assert not isinstance(checker.check(parse(f"{text}7")), Upheld)

@@ -10,7 +10,8 @@ import pytest
 from hypothesis import Phase, settings
 from hypothesis import strategies as st
 
-from upheld.checkers.linearizability import Linearizable, Witness
+from upheld.checkers.assess import Linearizable
+from upheld.checkers.linearizability import Witness
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.histories.errors import UsageError
 from upheld.histories.history import History

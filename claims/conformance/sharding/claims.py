@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 
 from msgspec.structs import replace
 
-from ....checkers.linearizability import Linearizable
+from ....checkers.assess import Linearizable
 from ....checkers.runs.timeline import Timeline
 from ....checkers.verdict import RunChecker, Undecided, Verdict
 from ....histories.evidence import Evidence

@@ -8,7 +8,7 @@ from typing import Any, Final, NamedTuple, TypeAlias
 
 import msgspec
 
-from ....checkers.linearizability import Linearizable
+from ....checkers.assess import Linearizable
 from ....checkers.runs.deadline import ask_to_retry, is_cut_off
 from ....checkers.runs.notes import milliseconds
 from ....checkers.runs.recovery import Recovery, find_unserved

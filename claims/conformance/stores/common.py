@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Final
 
-from ....checkers.linearizability import Linearizable
+from ....checkers.assess import Linearizable
 from ....checkers.verdict import RunChecker, WithoutAction
 from ....harness.plan import PlannedOperation
 from ....harness.system import Budget, ClientFactory, System, Workload

@@ -8,7 +8,7 @@ from typing import Any, TypeAlias
 from msgspec.structs import replace
 
 from ....checkers.assess import assess
-from ....checkers.linearizability import Linearizable
+from ....checkers.linearizability import LinearizabilityCheck
 from ....checkers.step_limits import check_with_recheck
 from ....checkers.verdict import Refuted, Undecided, is_vacuous
 from ....histories.event import Event, Kind, Missing
@@ -126,11 +126,10 @@ def _check_history(events: Sequence[Event], model: Model[Any], levels: str | Non
     if is_explained_by_completions(events, model):
         return None
     history = history_of(events, model)
-    verdict = check_with_recheck(
-        lambda: (
-            assess(history, model=model, consistency=levels).verdict if levels else Linearizable(model).check(history)
-        )
-    )
+    if levels:
+        verdict = check_with_recheck(lambda: assess(history, model=model, consistency=levels).verdict)
+    else:  # The events were made in the model's form, so there is nothing to interpret.
+        verdict = check_with_recheck(lambda: LinearizabilityCheck(model).check(history))
     return verdict if isinstance(verdict, Refuted | Undecided) and not is_vacuous(verdict) else None
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from upheld import native
 from upheld.checkers.assess import check_linearizability
-from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability import LinearizabilityCheck, find_witness_error
 from upheld.checkers.linearizability.witness import Witness
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
 from upheld.histories.errors import MalformedHistory, UsageError
@@ -44,7 +44,7 @@ def story(verdict: Verdict) -> str:
 
 def test_a_stale_read_is_told_as_a_person_would_tell_it(engine: Engine) -> None:
     history = parse("0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null")
-    assert story(Linearizable(Register(), engine=engine).check(history)) == (
+    assert story(LinearizabilityCheck(Register(), engine=engine).check(history)) == (
         "After write(7) returned, read() must return 7; it returned null.\n"
         "  1. process 0  write(7) -> ok  events 0-1\n"
         "  2. process 1  read() -> null  events 2-3"
@@ -53,7 +53,7 @@ def test_a_stale_read_is_told_as_a_person_would_tell_it(engine: Engine) -> None:
 
 def test_a_pending_write_may_take_effect_between_two_reads(engine: Engine) -> None:
     history = parse(PENDING + "1 invoke read\n1 ok read 4\n1 invoke read\n1 ok read 0")
-    verdict = Linearizable(Register(), engine=engine).check(history)
+    verdict = LinearizabilityCheck(Register(), engine=engine).check(history)
     assert isinstance(verdict, Upheld)
     assert [f"{operation.action} {operation.argument}" for operation in verdict.witness] == [
         "write 4",
@@ -65,12 +65,12 @@ def test_a_pending_write_may_take_effect_between_two_reads(engine: Engine) -> No
 
 def test_a_pending_write_takes_effect_once(engine: Engine) -> None:
     reads = "".join(f"1 invoke read\n1 ok read {value}\n" for value in (4, 0, 4))
-    assert isinstance(Linearizable(Register(), engine=engine).check(parse(PENDING + reads)), Refuted)
+    assert isinstance(LinearizabilityCheck(Register(), engine=engine).check(parse(PENDING + reads)), Refuted)
 
 
 def test_the_very_first_completion_may_be_the_impossible_one(engine: Engine) -> None:
     history = parse("0 invoke read\n1 invoke write 5\n1 fail write\n0 ok read 5")
-    verdict = Linearizable(Register(), engine=engine).check(history)
+    verdict = LinearizabilityCheck(Register(), engine=engine).check(history)
     assert story(verdict).startswith("read() must return null; it returned 5, and write(5) had failed.")
     assert isinstance(verdict, Refuted)
     assert [operation.process for operation in verdict.anomaly.operations] == [0, 1]
@@ -83,7 +83,7 @@ def test_the_reason_may_lie_far_before_the_read_that_fails(engine: Engine) -> No
         + between
         + "3 invoke get x:\n3 ok get 2\n1 ok put"
     )
-    verdict = Linearizable(KeyValue(), engine=engine).check(history)
+    verdict = LinearizabilityCheck(KeyValue(), engine=engine).check(history)
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.history is not None
     assert len(verdict.anomaly.history.operations) == 4
@@ -92,7 +92,7 @@ def test_the_reason_may_lie_far_before_the_read_that_fails(engine: Engine) -> No
 
 def test_a_counter_example_is_refuted_by_itself_and_possible_without_its_last_answer(engine: Engine) -> None:
     history = parse(PENDING + "".join(f"1 invoke read\n1 ok read {value}\n" for value in (4, 0, 4, 4)))
-    verdict = Linearizable(Register(), engine=engine).check(history)
+    verdict = LinearizabilityCheck(Register(), engine=engine).check(history)
     assert isinstance(verdict, Refuted)
     assert verdict.anomaly.history is not None
     smallest = verdict.anomaly.history
@@ -112,7 +112,7 @@ def test_a_counter_example_is_refuted_by_itself_and_possible_without_its_last_an
     ],
 )
 def test_an_order_explains_every_answer_but_the_last(text: str, impossible: str, engine: Engine) -> None:
-    verdict = Linearizable(Register(), engine=engine).check(parse(text))
+    verdict = LinearizabilityCheck(Register(), engine=engine).check(parse(text))
     assert isinstance(verdict, Refuted)
     *others, last = verdict.anomaly.order
     assert str(last) == impossible
@@ -168,7 +168,7 @@ def test_an_order_explains_every_answer_but_the_last(text: str, impossible: str,
     ],
 )
 def test_the_first_sentence_says_what_must_have_been_answered(model: str, text: str, expected: str) -> None:
-    assert story(Linearizable(model).check(parse(text))).splitlines()[0] == expected
+    assert story(LinearizabilityCheck(model).check(parse(text))).splitlines()[0] == expected
 
 
 def test_a_lock_that_two_hold_is_told_with_who_holds_it(engine: Engine) -> None:
@@ -176,7 +176,7 @@ def test_a_lock_that_two_hold_is_told_with_who_holds_it(engine: Engine) -> None:
         "0 invoke acquire\n0 ok acquire\n0 invoke release\n0 ok release\n1 invoke acquire\n1 ok acquire\n"
         "2 invoke acquire\n2 ok acquire"
     )
-    assert story(Linearizable(Mutex(), engine=engine).check(history)) == (
+    assert story(LinearizabilityCheck(Mutex(), engine=engine).check(history)) == (
         "After acquire() by process 1 returned, acquire() by process 2 is not possible; it returned.\n"
         "  1. process 1  acquire() -> ok  events 4-5\n"
         "  2. process 2  acquire() -> ok  events 6-7"
@@ -191,7 +191,7 @@ def test_a_write_that_changes_nothing_now_may_be_needed_later(engine: Engine) ->
         "0 invoke write 1\n0 ok write\n1 invoke write 1\n2 invoke cas [1,2]\n2 ok cas true\n"
         "2 invoke read\n2 ok read 2\n2 invoke read\n2 ok read 1\n1 ok write"
     )
-    verdict = Linearizable(CasRegister(), engine=engine).check(history)
+    verdict = LinearizabilityCheck(CasRegister(), engine=engine).check(history)
     assert isinstance(verdict, Upheld)
     assert find_witness_error(verdict.witness, history, CasRegister()) is None
 
@@ -201,7 +201,7 @@ def test_a_write_that_changes_nothing_now_may_be_needed_later(engine: Engine) ->
 )
 def test_values_of_different_types_are_different_values(engine: Engine, written: str, read: str) -> None:
     history = parse(f"0 invoke write {written}\n0 ok write\n0 invoke read\n0 ok read {read}")
-    assert isinstance(Linearizable(Register(), engine=engine).check(history), Refuted)
+    assert isinstance(LinearizabilityCheck(Register(), engine=engine).check(history), Refuted)
 
 
 @pytest.mark.parametrize("reads", [100, 200])
@@ -209,7 +209,7 @@ def test_more_operations_may_be_open_at_once_than_a_word_has_bits(engine: Engine
     invocations = "".join(f"{process} invoke read\n" for process in range(1, reads + 1))
     answers = "".join(f"{process} ok read {process % 2 or 'null'}\n" for process in range(1, reads + 1))
     history = parse("0 invoke write 1\n" + invocations + answers + "0 ok write")
-    assert isinstance(Linearizable(Register(), engine=engine).check(history), Upheld)
+    assert isinstance(LinearizabilityCheck(Register(), engine=engine).check(history), Upheld)
 
 
 # --- what cannot be decided, or asked
@@ -218,7 +218,7 @@ def test_more_operations_may_be_open_at_once_than_a_word_has_bits(engine: Engine
 def test_a_search_that_runs_out_of_steps_says_how_far_it_came(engine: Engine) -> None:
     writes = "".join(f"{process} invoke write {process}\n" for process in range(8))
     history = parse(writes + "".join(f"{process} ok write\n" for process in range(8)) + "8 invoke read\n8 ok read 99")
-    verdict = Linearizable(Cell(), engine=engine, steps_max=10).check(history)
+    verdict = LinearizabilityCheck(Cell(), engine=engine, steps_max=10).check(history)
     assert isinstance(verdict, Undecided)
     assert "steps" in verdict.reason or "configurations" in verdict.reason
 
@@ -227,7 +227,7 @@ def test_engines_run_out_at_the_same_step() -> None:
     writes = "".join(f"{process} invoke write {process}\n" for process in range(6))
     history = parse(writes + "".join(f"{process} ok write\n" for process in range(6)) + "8 invoke read\n8 ok read 99")
     for steps in (1, 5, 50, 500, 5000):
-        verdicts = [Linearizable(Cell(), engine=engine, steps_max=steps).check(history) for engine in ENGINES]
+        verdicts = [LinearizabilityCheck(Cell(), engine=engine, steps_max=steps).check(history) for engine in ENGINES]
         assert len({(verdict_name(verdict), getattr(verdict, "reason", "")) for verdict in verdicts}) == 1
 
 
@@ -252,15 +252,17 @@ def test_a_verdict_can_be_asserted() -> None:
 
 def test_the_header_says_what_a_cell_holds_at_first(engine: Engine) -> None:
     text = "0 invoke read\n0 ok read 9"
-    assert isinstance(Linearizable("register", engine=engine).check(parse(text)), Refuted)
-    assert isinstance(Linearizable("register", engine=engine).check(parse(text, header=Header(initial=9))), Upheld)
+    assert isinstance(LinearizabilityCheck("register", engine=engine).check(parse(text)), Refuted)
+    assert isinstance(
+        LinearizabilityCheck("register", engine=engine).check(parse(text, header=Header(initial=9))), Upheld
+    )
 
 
 def test_clocks_that_may_be_apart_widen_intervals(engine: Engine) -> None:
     text = "0 invoke write 7 time=10\n0 ok write time=20\n1 invoke read time=25\n1 ok read null time=30"
     strict, widened = (Header(order="time", clock_error_ns=error) for error in (0, 5))
-    assert isinstance(Linearizable(Register(), engine=engine).check(parse(text, header=strict)), Refuted)
-    assert isinstance(Linearizable(Register(), engine=engine).check(parse(text, header=widened)), Upheld)
+    assert isinstance(LinearizabilityCheck(Register(), engine=engine).check(parse(text, header=strict)), Refuted)
+    assert isinstance(LinearizabilityCheck(Register(), engine=engine).check(parse(text, header=widened)), Upheld)
 
 
 # --- models of users
@@ -317,7 +319,7 @@ class Coin:
 def test_a_model_in_python_is_judged_by_every_engine(
     engine: Engine, model: Any, text: str, expected: type[Verdict]
 ) -> None:
-    assert type(Linearizable(model, engine=engine).check(parse(text))) is expected
+    assert type(LinearizabilityCheck(model, engine=engine).check(parse(text))) is expected
 
 
 def test_a_step_is_asked_for_once_for_each_state_and_call(engine: Engine) -> None:
@@ -329,7 +331,7 @@ def test_a_step_is_asked_for_once_for_each_state_and_call(engine: Engine) -> Non
             return super().step(state, call)
 
     history = parse("0 invoke toss\n0 ok toss\n" + "0 invoke look\n0 ok look tails\n" * 50)
-    assert isinstance(Linearizable(Counted(), engine=engine).check(history), Upheld)
+    assert isinstance(LinearizabilityCheck(Counted(), engine=engine).check(history), Upheld)
     assert len(asked) <= 12
 
 
@@ -337,7 +339,7 @@ def test_a_step_is_asked_for_once_for_each_state_and_call(engine: Engine) -> Non
 def test_a_long_history_of_a_lock_is_refuted_where_two_have_it() -> None:
     honest = ["0 invoke acquire", "0 ok acquire true", "0 invoke release", "0 ok release true"] * 2_600
     history = parse("\n".join([*honest, *honest[:2], "1 invoke acquire", "1 ok acquire true"]))
-    verdict = Linearizable("mutex").check(history)
+    verdict = LinearizabilityCheck("mutex").check(history)
     assert isinstance(verdict, Refuted)
     assert verdict.evidence["first_impossible_event"] == len(honest) + 3
     assert verdict.anomaly.explanation[0] == (

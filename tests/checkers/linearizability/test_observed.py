@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.verdict import Undecided, Upheld
 from upheld.histories.notation import parse
 from upheld.specs.model import Call
@@ -26,7 +26,7 @@ from upheld.specs.model import Call
     ],
 )  # fmt: skip
 def test_where_no_answer_could_have_been_wrong_nothing_is_proven(text: str, missing: str) -> None:
-    verdict = Linearizable("register").check(parse(text))
+    verdict = LinearizabilityCheck("register").check(parse(text))
     assert isinstance(verdict, Undecided)
     assert verdict.is_vacuous
     assert verdict.reason == f"nothing was proven: {missing}"
@@ -42,14 +42,14 @@ def test_where_no_answer_could_have_been_wrong_nothing_is_proven(text: str, miss
     ],
 )
 def test_one_answer_that_could_have_been_wrong_is_enough(model: str, text: str) -> None:
-    verdict = Linearizable(model).check(parse(text))
+    verdict = LinearizabilityCheck(model).check(parse(text))
     assert isinstance(verdict, Upheld)
     assert verdict.evidence["observed"] == 1
 
 
 def test_keys_that_nobody_read_are_counted() -> None:
     puts = "".join(f"0 invoke put k{key}: 1\n0 ok put k{key}:\n" for key in range(20))
-    verdict = Linearizable("kv").check(parse(puts + "0 invoke get k7:\n0 ok get k7: 1"))
+    verdict = LinearizabilityCheck("kv").check(parse(puts + "0 invoke get k7:\n0 ok get k7: 1"))
     assert isinstance(verdict, Upheld)
     assert verdict.notes[1:] == ("19 of 20 keys were never read: nothing is proven about them",)
 
@@ -71,7 +71,7 @@ class Tickets:
 
 def test_what_an_action_tells_is_found_out_where_the_model_does_not_say_it() -> None:
     reset = "0 invoke take\n0 info take\n1 invoke reset\n1 ok reset done\n"
-    nothing = Linearizable(Tickets()).check(parse(reset))
+    nothing = LinearizabilityCheck(Tickets()).check(parse(reset))
     assert isinstance(nothing, Undecided)
     assert nothing.is_vacuous
-    assert isinstance(Linearizable(Tickets()).check(parse(reset + "1 invoke take\n1 ok take 0")), Upheld)
+    assert isinstance(LinearizabilityCheck(Tickets()).check(parse(reset + "1 invoke take\n1 ok take 0")), Upheld)

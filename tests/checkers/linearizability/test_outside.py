@@ -7,7 +7,7 @@ from typing import Any, Literal
 import pytest
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability import LinearizabilityCheck, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from upheld.histories.notation import parse
 from upheld.specs.objects import model_named
@@ -21,7 +21,7 @@ FOREIGN = "0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 8\n1 invoke re
 
 
 def judged(text: str, outside: Outside, model: str = "register", engine: Any = None) -> Verdict:
-    return Linearizable(model, outside=outside, engine=engine).check(parse(text))
+    return LinearizabilityCheck(model, outside=outside, engine=engine).check(parse(text))
 
 
 @pytest.mark.parametrize("engine", ["native", "pure"] if native.core else ["pure"])
@@ -79,7 +79,7 @@ def test_a_refutation_holds_for_every_start() -> None:
     ],
 )  # fmt: skip
 def test_an_object_that_is_no_cell_begins_with_what_its_answers_suggest(model: str, text: str, start: str) -> None:
-    assert isinstance(Linearizable(model).check(parse(text)), Refuted)
+    assert isinstance(LinearizabilityCheck(model).check(parse(text)), Refuted)
     for outside in OUTSIDE:
         verdict = judged(text, outside, model)
         assert isinstance(verdict, Upheld)

@@ -69,5 +69,6 @@ def test_the_core_decides_what_the_hint_promises(tmp_path) -> None:
 
 
 def test_a_model_without_a_beam_search_gets_no_hint(tmp_path) -> None:
-    verdict = check_linearizability(crowded_history(tmp_path, model="multi-register"), steps_max=10, engine="pure")
+    history = crowded_history(tmp_path, model="multi-register")
+    verdict = check_linearizability(history, "multi-register", steps_max=10, engine="pure")
     assert "Rust" not in verdict.reason

@@ -8,7 +8,7 @@ from typing import Literal
 import pytest
 
 from upheld import native
-from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability import LinearizabilityCheck, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
 from upheld.histories.files import read_history
 from upheld.histories.loading.directories import find_histories
@@ -28,7 +28,7 @@ def test_every_recorded_history_gets_its_verdict(data: Path, folder: str, count:
     paths = find_histories(data / folder)
     assert len(paths) == count
     for path in paths:
-        verdict = Linearizable(engine=engine).check(read_history(path))
+        verdict = LinearizabilityCheck(engine=engine).check(read_history(path))
         assert type(verdict) is EXPECTED[path.parent.name], path
 
 
@@ -38,11 +38,11 @@ def test_every_witness_replays_and_every_counter_example_is_refuted_by_itself(da
     for path in find_histories(data / "etcd"):
         history = read_history(path)
         model = with_initial_state(guess_model(history).model, history)
-        match Linearizable(engine=engine).check(history):
+        match LinearizabilityCheck(engine=engine).check(history):
             case Upheld(witness):
                 assert find_witness_error(witness, history, model) is None
             case Refuted(anomaly):
                 assert anomaly.history is not None
-                assert isinstance(Linearizable(model, engine="pure").check(anomaly.history), Refuted)
+                assert isinstance(LinearizabilityCheck(model, engine="pure").check(anomaly.history), Refuted)
             case Undecided(reason):
                 pytest.fail(f"{path}: {reason}")

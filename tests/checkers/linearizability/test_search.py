@@ -13,7 +13,7 @@ import pytest
 
 from upheld import native, read_history
 from upheld.checkers.assess import check_linearizability
-from upheld.checkers.linearizability import Linearizable, find_witness_error
+from upheld.checkers.linearizability import LinearizabilityCheck, find_witness_error
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, describe
 from upheld.histories.errors import UsageError
 from upheld.histories.event import MISSING, Event, Kind, Missing
@@ -139,7 +139,7 @@ NOT_LINEARIZABLE = {
 @pytest.mark.parametrize("name", LINEARIZABLE)
 def test_what_is_linearizable_is_upheld_with_an_order(name: str, engine: Engine) -> None:
     history = parse(LINEARIZABLE[name])
-    verdict = Linearizable("cas-register", engine=engine).check(history)
+    verdict = LinearizabilityCheck("cas-register", engine=engine).check(history)
     assert isinstance(verdict, Upheld)
     assert find_witness_error(verdict.witness, history, CasRegister()) is None
 
@@ -147,7 +147,7 @@ def test_what_is_linearizable_is_upheld_with_an_order(name: str, engine: Engine)
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("name", NOT_LINEARIZABLE)
 def test_what_is_not_linearizable_is_refuted(name: str, engine: Engine) -> None:
-    assert isinstance(Linearizable("cas-register", engine=engine).check(parse(NOT_LINEARIZABLE[name])), Refuted)
+    assert isinstance(LinearizabilityCheck("cas-register", engine=engine).check(parse(NOT_LINEARIZABLE[name])), Refuted)
 
 
 def concurrent(writers: int, readers: int) -> History:
@@ -165,7 +165,7 @@ def concurrent(writers: int, readers: int) -> History:
 @pytest.mark.parametrize("width", [63, 64, 65, 256, 257, 1100])
 def test_any_number_of_operations_may_be_open_at_once(width: int, engine: Engine) -> None:
     history = concurrent(width // 2, width - width // 2)
-    verdict = Linearizable("register", engine=engine).check(history)
+    verdict = LinearizabilityCheck("register", engine=engine).check(history)
     assert isinstance(verdict, Upheld)
     assert find_witness_error(verdict.witness, history, CasRegister()) is None
 
@@ -174,7 +174,7 @@ def test_any_number_of_operations_may_be_open_at_once(width: int, engine: Engine
 def test_in_a_long_history_the_operations_that_matter_are_found_wherever_they_are(engine: Engine) -> None:
     between = "".join(f"9 invoke write {value}\n9 ok write\n9 invoke read\n9 ok read {value}\n" for value in range(500))
     history = parse("0 invoke write 1000\n0 ok write\n" + between + "1 invoke read\n1 ok read 1000")
-    verdict = Linearizable("register", engine=engine).check(history)
+    verdict = LinearizabilityCheck("register", engine=engine).check(history)
     assert isinstance(verdict, Refuted)
     story = str(verdict.anomaly).splitlines()
     assert story == [
@@ -202,7 +202,7 @@ def crashes(number: int) -> History:
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_budget_leaves_it_open_and_says_how_far_the_history_is_verified(engine: Engine) -> None:
-    verdict = Linearizable("cas-register", steps_max=6, engine=engine).check(crashes(12))
+    verdict = LinearizabilityCheck("cas-register", steps_max=6, engine=engine).check(crashes(12))
     assert isinstance(verdict, Undecided)
     assert verdict.evidence["steps"] == 6
     assert verdict.evidence["verified_before"] == 31
@@ -213,21 +213,23 @@ def test_a_budget_leaves_it_open_and_says_how_far_the_history_is_verified(engine
 @pytest.mark.skipif(native.core is None, reason="the native core is not there")
 def test_engines_say_the_same_word_for_word() -> None:
     for history in (crashes(8), concurrent(20, 20), *map(parse, NOT_LINEARIZABLE.values())):
-        first, second = (Linearizable("cas-register", engine=each).check(history) for each in ("native", "pure"))
+        first, second = (
+            LinearizabilityCheck("cas-register", engine=each).check(history) for each in ("native", "pure")
+        )
         assert describe(first) == describe(second)
 
 
 def test_an_engine_that_is_not_there_is_a_usage_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(native, "core", None)
     with pytest.raises(UsageError, match="build it"):
-        Linearizable("register", engine="native").check(parse("0 invoke read"))
+        LinearizabilityCheck("register", engine="native").check(parse("0 invoke read"))
     with pytest.raises(UsageError, match="native or pure, got 'fast'"):
         check_linearizability(parse("0 invoke read"), "register", engine="fast")
 
 
 HARD = """
 import sys
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.histories.notation import parse
 from upheld.specs.objects import Counter
 
@@ -238,7 +240,7 @@ even = "".join(f"{name} invoke add {2 * name}\\n" for name in range(1, 41))
 history = parse(even + "99 invoke read\\n99 ok read 801")
 print("ready", flush=True)
 model = Counter() if sys.argv[1] == "shipped" else Mine()
-Linearizable(model, engine="native", steps_max=10**12).check(history)
+LinearizabilityCheck(model, engine="native", steps_max=10**12).check(history)
 """
 
 
@@ -280,7 +282,7 @@ def test_what_nobody_answered_does_not_keep_the_search_from_turning_two_operatio
         for time in range(10)
     )
     history = parse(pending + crossed)
-    verdict = Linearizable("kv", engine=engine, steps_max=2_000).check(history)
+    verdict = LinearizabilityCheck("kv", engine=engine, steps_max=2_000).check(history)
     assert isinstance(verdict, Upheld)
 
 
@@ -290,4 +292,4 @@ def test_a_register_of_few_values_is_found_right_although_many_never_heard_what_
     path = tmp_path / "history.jsonl"
     order = generation.GenerationOptions(model="cas-register", operations=2_000, processes=5, values=5, pending=0.2)
     path.write_bytes(b"".join(generation.generate(order)))
-    assert isinstance(Linearizable(steps_max=200_000).check(read_history(path)), Upheld)
+    assert isinstance(LinearizabilityCheck(steps_max=200_000).check(read_history(path)), Upheld)

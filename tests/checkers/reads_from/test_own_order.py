@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.checkers.linearizability import Linearizable
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.reads_from.session_order import has_common_order
 from upheld.checkers.staleness.decision import decide
 from upheld.checkers.verdict import verdict_name
@@ -27,7 +27,7 @@ def logs(*reads: str) -> History:
 def test_each_client_did_one_thing_after_the_other(reads: tuple[str, str], expected: str) -> None:
     history = logs(*reads)
     assert not history.keeps_own_order
-    assert verdict_name(Linearizable("register").check(history)) == expected
+    assert verdict_name(LinearizabilityCheck("register").check(history)) == expected
 
 
 def test_a_regular_register_is_not_upheld_by_what_the_clocks_lost() -> None:

@@ -5,11 +5,12 @@ from __future__ import annotations
 import pytest
 from trace_tables import MS, trace
 
-from upheld import Event, Evidence, History, Kind, Linearizable, Register, Verdict, parse
+from upheld import Event, Evidence, History, Kind, Register, Verdict, parse
 from upheld.checkers.consensus.paxos import ChosenByQuorum
 from upheld.checkers.consensus.paxos_notes import AcceptorsDurable, OnPossibleVotes, OnSyncedNotes
 from upheld.checkers.consensus.under_faults import DecidesUnderDelays
 from upheld.checkers.consensus.votes import RemembersVotes
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.linearizability.conditions import check_condition
 from upheld.checkers.runs.requests import classify_requests
 from upheld.checkers.verdict import RunChecker, is_vacuous, verdict_name
@@ -134,7 +135,7 @@ def test_an_unknown_fault_may_be_a_crash_of_the_whole_system(fault, first_read, 
         1 invoke read
         1 ok read 1
     """)
-    assert outcome(check_condition("strict", Linearizable(Register()), history)) == expected
+    assert outcome(check_condition("strict", LinearizabilityCheck(Register()), history)) == expected
 
 
 def test_a_retry_is_not_a_possible_crash():
@@ -146,7 +147,7 @@ def test_a_retry_is_not_a_possible_crash():
         1 invoke read
         1 ok read 1
     """)
-    assert outcome(check_condition("strict", Linearizable(Register()), history)) == "upheld"
+    assert outcome(check_condition("strict", LinearizabilityCheck(Register()), history)) == "upheld"
 
 
 @pytest.mark.parametrize(("reply", "kinds"), [(Kind.FAIL, ["custom"]), (Kind.OK, [])], ids=["refused", "answered"])
