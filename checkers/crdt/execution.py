@@ -8,7 +8,7 @@ visibility was recorded, each read can therefore be checked independently, witho
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final
 
@@ -36,6 +36,7 @@ class LocalOperation:
         timestamp: The update's position in the arbitration order (larger is later), or None if it has none.
         is_pending: Whether the update is indeterminate, because it timed out or its replica crashed. An operation to
             which it is visible may or may not reflect it.
+        note: The note that a read was made from, or None. An anomaly of the read cites it.
     """
 
     id: Hashable
@@ -46,6 +47,7 @@ class LocalOperation:
     timestamp: Value = None
     is_pending: bool = False
     key: Value = None
+    note: Note | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         """Convert lists, dicts and sets to immutable values, so that they can be compared and hashed."""
@@ -190,6 +192,6 @@ def execution_of(
                 at_replica[name] = None
         elif note.kind == "state":
             name = f"{note.node} at {milliseconds(note.time)} (note {index})"
-            read = LocalOperation(id=name, action="read", result=result(note), visible=frozenset(at_replica))
+            read = LocalOperation(id=name, action="read", result=result(note), visible=frozenset(at_replica), note=note)
             operations[read.id] = read
     return CrdtExecution(tuple(operations.values()))

@@ -51,6 +51,8 @@ class CrdtSpecification:
                 lines = [f"  {each}" for each in sources[:SOURCES_MAX]]
                 lines += [f"  and {len(sources) - SOURCES_MAX:,} more"] if len(sources) > SOURCES_MAX else []
                 finding = replace(finding, explanation=(*finding.explanation, "Updates of the values read:", *lines))
+            if isinstance(finding, Anomaly) and read.note:
+                finding = replace(finding, facts=(*finding.facts, read.note))
             yield finding
         yield self.check_updates(execution)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import Any, Final
 
 from ...histories.errors import UsageError, occasion_of, set_occasion
 from ...histories.evidence import Evidence
@@ -75,7 +75,11 @@ class Refines:
             from_evidence = get_from_evidence(self.mapping)
             events = as_lines(from_evidence(evidence), "run") if from_evidence else note_lines(evidence.trace)
             if get_run_of(self.mapping) is not None:
-                return _with_accept_advice(check_logs(self.mapping, {"trace": events}, Settings(accept=self.accept)))
+                verdict = check_logs(self.mapping, {"trace": events}, Settings(accept=self.accept))
+                if isinstance(verdict, Refuted) and not from_evidence:
+                    facts = _notes_at_places(verdict, evidence.trace)
+                    return replace(verdict, anomaly=replace(verdict.anomaly, facts=facts))
+                return _with_accept_advice(verdict)
             validator = validate(*open_log(self.mapping, events))
             require_header_step(validator)
             verdict = with_tally(run_verdict(validator), tally_of(validator), self.accept)
@@ -122,6 +126,12 @@ def _rejected_notes(validator: Validator, trace: Trace) -> tuple[Note, ...]:
     event = validator.stop_reason.event if validator.stop_reason else {}
     simultaneous = (note for note in trace if note.time == event.get("time"))
     return next(((note,) for note in simultaneous if note_event(note) == event), ())
+
+
+def _notes_at_places(verdict: Refuted, trace: Trace) -> tuple[Note, ...]:
+    """Return the notes in the lines that a verdict names. The first line of a trace is its header."""
+    places: Any = verdict.evidence.get("places", ())
+    return tuple(trace[each["line"] - 2] for each in places if each["is_exact"] and each["line"] > 1)
 
 
 def mappings_of(checker: RunChecker) -> list[TraceMapping]:

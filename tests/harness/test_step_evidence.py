@@ -51,7 +51,14 @@ def test_failure_opens_at_the_wrong_reply(name, action):
 
 
 @pytest.mark.parametrize(
-    "name", ["paxos/accepts-below-promise", "transactions/acknowledges-before-sync", "raft-kv/follower-accepts"]
+    "name",
+    [
+        "paxos/accepts-below-promise",
+        "transactions/acknowledges-before-sync",
+        "raft-kv/follower-accepts",
+        "crdts/drops-siblings",
+        "txn-rc/aborts-while-prepared",
+    ],
 )
 def test_failure_opens_at_the_violating_note(name):
     anomaly, record, selection = open_failure(name)
