@@ -166,6 +166,15 @@ def test_other_variables_get_their_own_prepared_folders_and_measurements(folder,
             assert cluster.now > delay_s
 
 
+def test_a_rewritten_module_gets_its_own_prepared_folders(folder, monkeypatch):
+    monkeypatch.setenv("DELAY", "0")
+    (folder / "keeper.py").write_text(PREPARED.replace('os.environ["WHO"]', '__import__("greeting").TEXT'))
+    for text in ("hello", "good day"):
+        (folder / "greeting.py").write_text(f"TEXT = {text!r}")
+        with SimulatedCluster("keeper.py", folder=folder) as cluster:
+            assert cluster.call("greet", "x", 1) == text
+
+
 def test_tests_share_a_server_that_ends_with_the_session(folder):
     (folder / "test_it.py").write_text(TESTS)
     code = "import psutil, pytest; pytest.main(['-p', 'no:cacheprovider']); print(psutil.Process().children())"
