@@ -107,7 +107,8 @@ def _render_suspect(
     rows = [Row("")]
     others_min = OTHER_CALLS_MIN
     if selection.evidence and selection.opening != suspect.step:
-        rows += [Row(format_evidence(selection.opening), style="bold yellow"), *_brief_rows(record, selection.evidence)]
+        # The sentence takes the place of the empty row, so that the verdict loses no line to it.
+        rows = [Row(format_evidence(selection.opening), style="bold yellow"), *_brief_rows(record, selection.evidence)]
         others_min -= 1
     first = _brief_rows(record, selection.steps[0])
     others = [_brief_rows(record, key) for key in selection.steps[1:] if key.step != selection.opening]
