@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
@@ -89,6 +89,13 @@ class GrowOnly(Invariant):
             if anomaly is not None:
                 return ScanResult(anomaly=anomaly, checked=checked, evidence=extent_of(anomaly))
         return ScanResult(checked=checked)
+
+    def sources(self, history: History, operations: Sequence[Operation]) -> Iterable[Operation]:
+        """Return the creations of the entries that the reads among `operations` returned."""
+        reads = (each for each in operations if each.action in {"get", "list"} and each.outcome is Kind.OK)
+        returned = {(identity(each.key), item) for each in reads for item in _step(each).returned}
+        creations = not_failed(history, ("create",))
+        return [each for each in creations if (identity(each.key), identity(entry(each))) in returned]
 
     def _find_unexpected(self, steps: Sequence[_Step], created: set[Hashable], history: History) -> Anomaly | None:
         """Return an anomaly for a result with an entry that was never created."""

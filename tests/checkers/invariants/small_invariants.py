@@ -73,9 +73,10 @@ def shows_its_evidence(checker: Invariant, verdict: Verdict, history: History) -
     assert checker.shows(smaller, anomaly.kind), render(smaller)
     assert set(anomaly.beside) <= set(smaller.operations)
     explaining = {*anomaly.beside, *checker.sources(history, smaller.operations)}
-    assert explaining <= set(smaller.operations)
+    shown = [each for each in smaller.operations if each in anomaly.operations and each not in anomaly.beside]
+    assert set(checker.sources(history, shown)) <= set(smaller.operations)
     for operation in set(smaller.operations) - explaining if len(smaller.operations) > 1 else ():
-        assert not checker.shows(smaller.without([operation, *anomaly.beside]), anomaly.kind), render(smaller)
+        assert not checker.shows(smaller.without([operation]), anomaly.kind), render(smaller)
 
 
 def ok(history: History, action: str) -> Sequence[Operation]:
