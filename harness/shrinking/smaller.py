@@ -193,14 +193,17 @@ def round_times(failure: Failure) -> Proposals:
 
 
 def _gaps(plan: Plan) -> Iterator[tuple[int, int]]:
-    """Yield the intervals between consecutive times at which something starts or ends."""
+    """Yield the intervals between consecutive times at which something starts or ends.
+
+    Nothing is idle after the end of the run. Shortening an interval there would only undo `round_times`, over and over.
+    """
     phases = plan.phases
     times = {0, phases.heal_ns, phases.quiet_ns, phases.final_ns, phases.end_ns}
     times.update(operation.at_ns for operation in plan.operations)
     for fault in plan.faults:
         if fault.at_ns is not None:
             times.update((fault.at_ns, fault.at_ns + (fault.undo_after_ns or 0)))
-    yield from pairwise(sorted(times))
+    yield from pairwise(sorted(at for at in times if at <= phases.end_ns))
 
 
 def _shorten_gaps(plan: Plan, by_min_ns: int = MS) -> Iterator[Plan]:
