@@ -50,6 +50,10 @@ class PlanError(UsageError):
     plan = b""
 
 
+class IncompatibleLibrary(UsageError):
+    """The installed release of a library does not work with upheld. The message names one that does."""
+
+
 class NoClaims(UsageError):
     """A file or module defines no claims. The message suggests a conformance suite."""
 

@@ -19,7 +19,7 @@ from typing import Any, ClassVar, Final
 
 import hypothesis
 from hypothesis import strategies as st
-from hypothesis.errors import HypothesisException, StopTest, Unsatisfiable
+from hypothesis.errors import HypothesisException, Unsatisfiable
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 from ..claims.scripts.arguments import locate_system
@@ -33,11 +33,12 @@ from ..harness.plan import Fences
 from ..harness.services.definition import crashable_among
 from ..harness.services.plans.faults import fault_kinds, has_power_loss, names_power_loss
 from ..harness.shrinking.failure import find_move
+from ..harness.threads.hypothesis_api import StopTest, check_cluster_api, is_final_example
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..histories.truth import UndecidedError
 from .causal_chain import cut_link, list_routes, needs_chain, run_chain
-from .cluster_search import ClusterSearch, current_search, is_final_example
+from .cluster_search import ClusterSearch, current_search
 
 __all__ = ["ClusterMachine", "any_node"]
 
@@ -112,6 +113,7 @@ class ClusterMachine(RuleBasedStateMachine):
         cls.TestCase.runTest = run_test  # type: ignore[method-assign, assignment]
 
     def __init__(self) -> None:
+        check_cluster_api()
         super().__init__()
         cls = type(self)
         if cls.system is None:
@@ -187,6 +189,7 @@ class ClusterMachine(RuleBasedStateMachine):
     @classmethod
     def run(cls, settings: hypothesis.settings | None = None) -> None:
         """Run the machine as a test, as `TestCase` does. `settings` replaces those of `TestCase`."""
+        check_cluster_api()  # before the search, which would take the error for a failed example
         given = settings or cls.TestCase.settings
         chosen = hypothesis.settings(
             given,

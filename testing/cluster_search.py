@@ -15,9 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final, NamedTuple
 
 import hypothesis
-from hypothesis.control import current_build_context
 from hypothesis.errors import Unsatisfiable
-from hypothesis.reporting import with_reporter
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 from ..claims.scripts.calls import StartedCall
@@ -26,7 +24,7 @@ from ..claims.scripts.cluster import SimulatedCluster
 from ..harness.campaigns.source import describe_executables
 from ..harness.services.host import sharing_servers
 from ..harness.shrinking.budget import EXECUTABLE_MACHINES, REPLAYS_MIN, SERVICE_MACHINES, WORK_MAX, WorkBudget
-from ..harness.threads.machines.internals import encode_example
+from ..harness.threads.hypothesis_api import capture_reports, encode_example, is_final_example
 from ..histories.text import counted
 
 __all__: list[str] = []
@@ -106,8 +104,7 @@ class ClusterSearch:
         # The decorator changes what it is given, so it must not get the user's class.
         machine = hypothesis.reproduce_failure(hypothesis.__version__, failure.choices)(lambda: self.machine())  # noqa: PLW0108
         replays = self._replays
-        steps: list[object] = []
-        with with_reporter(steps.append):  # type: ignore[no-untyped-call, unused-ignore]
+        with capture_reports() as steps:
             self._test(machine)
         assert self.failure is not None
         error = self.failure.error  # it is still the earlier error if the user's rules are not deterministic
@@ -174,8 +171,3 @@ _search: Final[ContextVar[ClusterSearch | None]] = ContextVar("search", default=
 def current_search() -> ClusterSearch | None:
     """Return the running search, or None if the machine was not started by `ClusterMachine.run`."""
     return _search.get()
-
-
-def is_final_example() -> bool:
-    """Return whether Hypothesis is running the example that it will report."""
-    return hypothesis.currently_in_test_context() and current_build_context().is_final

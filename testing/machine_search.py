@@ -25,7 +25,7 @@ from ..harness.threads.clock_starts import repeat_at_real_time
 from ..harness.threads.control.choices import Choice, Move, Script
 from ..harness.threads.coverage import Coverage
 from ..harness.threads.failures import confirm, minimize
-from ..harness.threads.machines.internals import identify_test
+from ..harness.threads.hypothesis_api import identify_test
 from ..harness.threads.machines.programs import MachinePrograms
 from ..harness.threads.machines.testbed import MachineTestbed
 from ..harness.threads.search.sampling import Sampler

@@ -14,15 +14,22 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any, Final
 
-from hypothesis.errors import InvalidState, StopTest, UnsatisfiedAssumption
-
 from ....histories.errors import UsageError
 from ..caller import Instance
 from ..control.points import Points
+from ..hypothesis_api import (
+    BundleUse,
+    InvalidState,
+    Rule,
+    StopTest,
+    UnsatisfiedAssumption,
+    new_context,
+    read_rules,
+    split_multiple,
+)
 from ..methods.encoding import Codec, format_value
 from ..plan import ThreadOperation
 from ..results import SCALARS
-from .internals import BundleUse, Rule, new_context, read_rules, split_multiple
 
 INVARIANTS: Final = "check_invariants"
 TEARDOWN: Final = "teardown"

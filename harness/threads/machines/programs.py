@@ -7,13 +7,14 @@ from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from typing import Any, Final
 
-from hypothesis.errors import HypothesisException, UnsatisfiedAssumption
+from hypothesis.errors import HypothesisException
 
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError, no_such
 from ....histories.values import Map, Value
 from ....impl.node import Rng
 from ..caller import Program
+from ..hypothesis_api import UnsatisfiedAssumption
 from ..methods.encoding import format_value
 from ..methods.sampling import sample
 from ..plan import ThreadOperation

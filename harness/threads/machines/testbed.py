@@ -15,13 +15,13 @@ from types import CodeType
 from typing import Any, ClassVar, Final
 
 import msgspec
-from hypothesis.errors import UnsatisfiedAssumption
 
 from ....checkers.verdict import Refuted, Undecided
 from ....histories.coverage import ACCEPT_ALL
 from ....histories.errors import no_such
 from ..control.choices import Choice, Move, Script, script_of
 from ..execution import Runner
+from ..hypothesis_api import UnsatisfiedAssumption
 from ..oracle import list_calls, refutation
 from ..plan import StressPlan
 from ..recording import CallRecord, StressRun

@@ -7,7 +7,10 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 import hypothesis
-from hypothesis import configuration, strategies
+from hypothesis import strategies
+
+from ....histories.errors import IncompatibleLibrary
+from ..hypothesis_api import store_files_in
 
 SAMPLE_SIZE: Final = 50
 
@@ -16,6 +19,8 @@ def sample_type(annotation: Any, seed: int) -> list[Any]:
     """Return values of a type, or none if Hypothesis cannot build them."""
     try:
         return sample(strategies.deferred(lambda: strategies.from_type(annotation)), seed)
+    except IncompatibleLibrary:
+        raise
     except Exception:  # noqa: BLE001  # a constructor may raise anything
         return []
 
@@ -37,11 +42,6 @@ def sample(strategy: strategies.SearchStrategy[Any], seed: int) -> list[Any]:
     def collect(value: Any) -> None:
         values.append(value)
 
-    home: Any = configuration.storage_directory(intent_to_write=False)
-    with TemporaryDirectory() as folder, warnings.catch_warnings(action="ignore"):
-        configuration.set_hypothesis_home_dir(folder)  # it writes caches even without a database
-        try:
-            collect()
-        finally:
-            configuration.set_hypothesis_home_dir(getattr(home, "path", home))  # a plain path in older versions
+    with TemporaryDirectory() as folder, store_files_in(folder), warnings.catch_warnings(action="ignore"):
+        collect()
     return values

@@ -15,7 +15,7 @@ from itertools import islice, product
 from types import NoneType, SimpleNamespace
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from ....histories.errors import UsageError, no_such
+from ....histories.errors import IncompatibleLibrary, UsageError, no_such
 from ....usercode.signatures import signature_of
 from ..caller import CREATE
 from .domains import Domain, Role, alternatives, domain_of, one_of
@@ -330,6 +330,8 @@ def _values_of(name: str, source: Any, seed: int) -> list[Any]:
 
         try:
             return sample(source, seed)
+        except IncompatibleLibrary:
+            raise
         except Exception as error:  # a strategy may raise anything
             raise UsageError(
                 f"--argument {name}: cannot draw from the strategy: {error!r}; fix it or pass a list"
