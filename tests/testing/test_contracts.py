@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, ClassVar
 
@@ -36,6 +37,7 @@ KEYS = st.sampled_from("xy")
 
 # what a law complains of is looked at, not how small its example is
 settings.register_profile("few", settings.get_profile("upheld"), max_examples=30, phases=[Phase.generate])
+settings.register_profile("until caught", settings.get_profile("few"), max_examples=3_000, report_multiple_bugs=False)
 
 
 @pytest.fixture(autouse=True)
@@ -45,6 +47,15 @@ def _few_cases() -> Iterator[None]:
     settings.load_profile("few")
     yield
     settings.load_profile(before)
+
+
+@contextmanager
+def is_caught(complaint: str, error: type[Exception] = AssertionError) -> Iterator[None]:
+    """Expect this failure. The search ends at the first one, so it can afford enough examples to need no luck."""
+    settings.load_profile("until caught")
+    with pytest.raises(error, match=complaint):
+        yield
+    settings.load_profile("few")
 
 
 SHIPPED = [
@@ -138,7 +149,7 @@ class Lenient(Register):
     ],
 )
 def test_a_model_that_breaks_the_contract_is_caught(model: Any, complaint: str) -> None:
-    with pytest.raises(AssertionError, match=complaint):
+    with is_caught(complaint):
         check_model(model)
 
 
@@ -218,7 +229,7 @@ class Sloppy(Judging):
 )
 @pytest.mark.sampled
 def test_a_checker_that_decides_by_anything_else_is_caught(checker: Any, complaint: str) -> None:
-    with pytest.raises(AssertionError, match=complaint):
+    with is_caught(complaint):
         check_contract(checker, Register(), renaming=RENAMING)
 
 
@@ -257,7 +268,7 @@ def test_our_sets_merge_in_any_order(of: type[DataType]) -> None:
 @pytest.mark.slow
 def test_a_counter_merges_by_maximum_and_not_by_sum() -> None:
     check_crdt(Map(), counted, VALUES, largest)
-    with pytest.raises(AssertionError, match=r"merge\(a, a\)"):
+    with is_caught(r"merge\(a, a\)"):
         check_crdt(Map(), counted, VALUES, added)
 
 
@@ -266,7 +277,7 @@ def test_an_update_that_takes_something_back_is_caught() -> None:
     def replaced(_: frozenset[int], element: int, __: object) -> frozenset[int]:
         return frozenset({element})
 
-    with pytest.raises(AssertionError, match=r"merge\(before, after\)"):
+    with is_caught(r"merge\(before, after\)"):
         check_crdt(frozenset[int](), replaced, VALUES, frozenset.union)
 
 
@@ -290,7 +301,7 @@ def has_same_attributes(one: object, other: object) -> bool:
 @pytest.mark.slow
 def test_a_class_without_equality_passes_with_equal_and_is_shown_by_its_attributes() -> None:
     check_crdt(Elements(), Elements.add, VALUES, Elements.merge, equal=has_same_attributes)
-    with pytest.raises(AssertionError, match=r"a = Elements\(elements=\{\}\)"):
+    with is_caught(r"a = Elements\(elements=\{\}\)"):
         check_crdt(Elements(), Elements.add, VALUES, lambda one, _: one, equal=has_same_attributes)
 
 
@@ -304,7 +315,7 @@ def test_a_class_without_equality_passes_with_equal_and_is_shown_by_its_attribut
     ],
 )
 def test_states_that_the_laws_cannot_use_are_a_usage_error(initial: Any, update: Any, advice: str) -> None:
-    with pytest.raises(UsageError, match=advice):
+    with is_caught(advice, UsageError):
         check_crdt(initial, update, VALUES, lambda one, _: one)
 
 
@@ -333,7 +344,7 @@ class Elsewhere:
 
 @pytest.mark.parametrize(("engine", "complaint"), [(Credulous(), "refuted"), (Elsewhere(), "invalid witness")])
 def test_an_engine_that_is_wrong_is_caught(engine: Any, complaint: str) -> None:
-    with pytest.raises(AssertionError, match=complaint):
+    with is_caught(complaint):
         check_against_reference(engine, Register())
 
 
@@ -452,7 +463,7 @@ class Inventive(Quiet):
     ],
 )
 def test_a_node_that_acts_is_caught(factory: Callable[[Context], Node], complaint: str) -> None:
-    with pytest.raises(AssertionError, match=complaint):
+    with is_caught(complaint):
         check_node(factory, requests=built(Ping, st.integers(1, 3)))
 
 
@@ -468,5 +479,5 @@ def test_a_quiet_node_without_requests_keeps_the_laws() -> None:
     ],
 )
 def test_a_merge_that_returns_nothing_breaks_no_law(merge):
-    with pytest.raises(UsageError, match="`merge` returned None"):
+    with is_caught("`merge` returned None", UsageError):
         check_crdt(set(), lambda state, element, _: state | {element}, st.integers(0, 2), merge)

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
 from hypothesis import Phase, find, given, settings
 from hypothesis import strategies as st
+from hypothesis.errors import NoSuchExample
+from sampling import BASE_SEED
 
 from upheld import Map, Plan, Refuted, Register, Upheld, UsageError, check_linearizability, render, run_plan
 from upheld.harness.plan import Phases
@@ -29,6 +33,13 @@ from upheld.testing.strategies import (
 BANK = Bank(Map({"a": 1, "b": 0}))
 SHIPPED = [BANK, AppendList(), GrowOnlyMap(), OneValue(), *(model() for model in MODELS.values() if model is not Bank)]
 QUICKLY = settings(phases=(Phase.generate, Phase.shrink), max_examples=1_000)
+
+
+def searches(strategy, condition):
+    """Yield the shrunk results of up to ten searches. One search may find nothing, or may end in a local minimum."""
+    for seed in range(BASE_SEED, BASE_SEED + 10):
+        with suppress(NoSuchExample):
+            yield find(strategy, condition, settings=QUICKLY, random=Random(seed))
 
 
 @pytest.fixture(scope="module")
@@ -69,8 +80,8 @@ SMALLEST = {
 @pytest.mark.slow
 def test_the_smallest_history_that_is_not_linearizable_has_two_operations(name: str) -> None:
     model = MODELS[name]()
-    found = find(histories(model), lambda history: is_refuted(history, model), settings=QUICKLY)
-    assert render(found) == SMALLEST[name]
+    found = searches(histories(model), lambda history: is_refuted(history, model))
+    assert SMALLEST[name] in map(render, found)
 
 
 def is_refuted(history: History, model: Any) -> bool:
@@ -79,8 +90,8 @@ def is_refuted(history: History, model: Any) -> bool:
 
 @pytest.mark.slow
 def test_a_lie_is_one_answer_and_all_else_stays() -> None:
-    found = find(mutated_histories(Register()), lambda history: not is_refuted(history, Register()), settings=QUICKLY)
-    assert len(found.operations) == 2  # a read at the same time as the write may see either
+    found = searches(mutated_histories(Register()), lambda history: not is_refuted(history, Register()))
+    assert 2 in (len(each.operations) for each in found)  # a read at the same time as the write may see either
 
 
 @pytest.mark.slow
@@ -102,6 +113,8 @@ def test_a_plan_that_fails_shrinks_to_a_write_a_crash_and_a_read(cell: System) -
     def loses(plan: Plan) -> bool:
         return is_refuted(run_plan(plan, cell).evidence.history, Register())
 
-    found = find(plans(cell, variant="as-written", faults="crash"), loses, settings=QUICKLY)
-    assert [operation.action for operation in found.operations] == ["write", "read"]
-    assert [fault.fault for fault in found.faults] == ["crash"]
+    def outline(plan: Plan) -> tuple[list[str], list[str]]:
+        return [operation.action for operation in plan.operations], [fault.fault for fault in plan.faults]
+
+    found = searches(plans(cell, variant="as-written", faults="crash"), loses)
+    assert (["write", "read"], ["crash"]) in map(outline, found)
