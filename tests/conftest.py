@@ -147,7 +147,14 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects tests
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the cases of each `sampled` test as slow, except the first and every `SMALL_DIVISOR`th after it."""
+    """Mark the tests of `tox -e differential`, and the cases of each `sampled` test that are slow.
+
+    Those are all cases except the first and every `SMALL_DIVISOR`th after it.
+    """
+    for item in items:
+        # A parameter may be named `seeds` too, but only the fixture needs `size`.
+        if item.path.parent.name == "differential" or {"seeds", "size"} <= set(item.fixturenames):
+            item.add_marker("differential")
     if PROFILE != "small":
         return
     cases_seen: Counter[str] = Counter()

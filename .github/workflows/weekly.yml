@@ -30,10 +30,12 @@ jobs:
           - executables
           - go
           - go-servers
+          - hypothesis
           - isolation
           - libraries
           - live
           - loggers
+          - long
           - mbt
           - mechanical
           - models
@@ -56,29 +58,32 @@ jobs:
       options: --init --shm-size 2g ${{ matrix.environment == 'live' && '--privileged -v /tmp' || '' }}
     env:
       CARGO_PROFILE_RELEASE_OPT_LEVEL: "3"
+      # causal, differential, hypothesis and isolation draw a fresh seed, and print it. UPHELD_SEED repeats their run.
+      UPHELD_HYPOTHESIS: ">=0" # the newest release, in place of the pinned one
+      UPHELD_SCALE: ${{ matrix.environment == 'hypothesis' && 5 || 100 }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: |
           curl --fail --silent --show-error https://sh.rustup.rs | sh -s -- -y --profile minimal --default-toolchain 1.100
           echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
       - run: apt-get update
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         if: contains(fromJSON('["executables", "libraries"]'), matrix.environment)
         with:
           distribution: temurin
           java-version: "25"
-      - uses: actions/setup-go@v6
-        if: contains(fromJSON('["differential", "etcd-raft", "go", "go-servers", "libraries", "loggers", "mbt"]'), matrix.environment)
+      - uses: actions/setup-go@v7
+        if: contains(fromJSON('["etcd-raft", "go", "go-servers", "libraries", "loggers", "long", "mbt"]'), matrix.environment)
         with:
           go-version: "1.27"
           cache: false
-      - uses: actions/setup-node@v6
-        if: contains(fromJSON('["differential", "executables", "libraries", "mbt"]'), matrix.environment)
+      - uses: actions/setup-node@v7
+        if: contains(fromJSON('["executables", "libraries", "long", "mbt"]'), matrix.environment)
         with:
           node-version: "26"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         if: contains(fromJSON('["compose", "live", "postgres", "windows"]'), matrix.environment)
         with:
           init-shell: none
@@ -94,13 +99,13 @@ jobs:
     runs-on: macos-latest
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           cache: false

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import os
 from random import Random
 
 import pytest
 from msgspec.structs import replace
+from sampling import until
 
 from upheld import Follower, check_linearizability, read_history, write_history
 from upheld.checkers.assess import assess
@@ -21,7 +21,7 @@ from upheld.histories.event import Event, Kind
 from upheld.histories.history import History
 from upheld.specs.generation import GenerationOptions, generate
 
-HISTORIES = 60 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 3
+HISTORIES = (3, 60)
 
 
 def lines_of(**order) -> list[bytes]:
@@ -31,9 +31,9 @@ def lines_of(**order) -> list[bytes]:
 @pytest.mark.sampled
 @pytest.mark.parametrize("model", ["cas-register", "kv", "counter", "queue", "stack", "priority-queue", "semaphore"])
 def test_it_says_what_is_said_of_the_whole_history_where_somebody_got_the_answer_of_another(
-    model, tmp_path, size
+    model, tmp_path, seeds
 ) -> None:
-    for seed in range(size(HISTORIES)):
+    for seed in seeds(*HISTORIES):
         lines = lines_of(model=model, operations=200, processes=4, pending=0.02, failing=0.02, seed=seed)
         (tmp_path / "right").write_bytes(b"".join(lines))
         events = list(read_history(tmp_path / "right"))
@@ -165,9 +165,9 @@ def set_history(seed: int, *, reports_changes: bool, wrong_at: int | None) -> Hi
 
 @pytest.mark.parametrize("reports_changes", [False, True])
 @pytest.mark.slow
-def test_a_followed_set_gets_the_verdict_of_the_whole_history(reports_changes, size) -> None:
+def test_a_followed_set_gets_the_verdict_of_the_whole_history(reports_changes, seeds) -> None:
     verdicts = set()
-    for seed in range(max(size(4 * HISTORIES), 6)):
+    for seed in until(seeds(12, 240), lambda: verdicts >= {"upheld", "refuted"}):
         history = set_history(seed, reports_changes=reports_changes, wrong_at=450 + seed if seed % 2 else None)
         with Follower("set", window=60) as follower:
             any(map(follower.add, history))

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
-import os
 from random import Random
 
 import pytest
+from sampling import until
 
 from upheld import parse
 from upheld.checkers import weakest
@@ -15,7 +15,7 @@ from upheld.checkers.verdict import Refuted
 from upheld.histories.event import Kind
 from upheld.histories.history import History, HistoryBuilder
 
-HISTORIES = 600 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 10
+HISTORIES = (10, 600)
 
 
 def sequential(*operations: str) -> str:
@@ -78,16 +78,17 @@ def stale_reads(seed: int) -> History:
 
 
 @pytest.mark.slow
-def test_a_model_that_an_excerpt_violates_is_violated_by_the_whole_history(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_model_that_an_excerpt_violates_is_violated_by_the_whole_history(
+    monkeypatch: pytest.MonkeyPatch, seeds
+) -> None:
     monkeypatch.setattr(weakest, "WHOLE_OPERATIONS_MAX", 10)
     monkeypatch.setattr(weakest, "NEIGHBORS", 2)
     named = set()
-    for seed in range(HISTORIES):
+    for seed in until(seeds(*HISTORIES), lambda: len(named) >= 2):
         history = stale_reads(seed)
         if (violated := assess(history, weakest=True).also_violated) is not None:
             assert isinstance(assess(history, consistency=violated.consistency).verdict, Refuted), seed
             named.add(violated.consistency)
-    assert len(named) >= 2, named
 
 
 def test_an_upheld_history_violates_nothing() -> None:

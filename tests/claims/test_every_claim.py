@@ -6,7 +6,6 @@ each mutant and of the guide's code again, and `tox -e zoo` looks for all of the
 
 from __future__ import annotations
 
-import os
 from collections import Counter
 from collections.abc import Callable
 
@@ -25,7 +24,7 @@ from upheld.harness.system import kebab
 from upheld.histories.trace import FACTS
 
 REGISTRY = open_registry()
-SEEDS = 25 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 10
+SEEDS = (10, 25)
 
 
 def groups_of(variant: str) -> list[RunGroup]:
@@ -35,18 +34,19 @@ def groups_of(variant: str) -> list[RunGroup]:
 
 @pytest.mark.sampled
 @pytest.mark.parametrize("group", groups_of("reference"), ids=lambda group: group.name)
-def test_references_keep_what_is_said_about_them(group: RunGroup, size) -> None:
+def test_references_keep_what_is_said_about_them(group: RunGroup, seeds) -> None:
     firm = [asked for asked in group.properties if REGISTRY.claim(asked.claim).kind != "sometimes"]
     refuted: Counter[str] = Counter()
     at_risk: Counter[str] = Counter()
-    for seed in range(size(SEEDS)):
+    sample = seeds(*SEEDS)
+    for seed in sample:
         run = group.run(group.plan(seed))
         assert run.findings == (), seed
         for asked in firm:
             refuted[asked.claim] += isinstance(group.check(asked, run), Refuted)
             at_risk[asked.claim] += asked.antecedent is None or asked.antecedent(run.evidence) > 0
     assert +refuted == {}
-    assert [asked.claim for asked in firm if at_risk[asked.claim] < size(SEEDS) // 5] == []
+    assert [asked.claim for asked in firm if at_risk[asked.claim] < len(sample) // 5] == []
 
 
 @pytest.mark.parametrize("variant", ["reference", "as-written", "as-meant"])

@@ -19,6 +19,7 @@ sys.path.insert(0, str(Path(__file__).parents[1]))
 
 from definitions.data_types import KINDS  # found by the line above
 from definitions.searched import compare
+from lib.sampling import BASE_SEED
 
 COLUMNS = ("upheld", "refuted", "undecided", "disagreements")
 SHOWN_MAX = 5
@@ -28,8 +29,11 @@ def main() -> int:
     """Run what the arguments ask for."""
     arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument("--histories", type=int, default=100_000)
-    arguments.add_argument("--seed", type=int, default=0, help="of the first history")
+    arguments.add_argument(
+        "--seed", type=int, default=BASE_SEED, help="of the first history; default: $UPHELD_SEED or 0"
+    )
     asked = arguments.parse_args()
+    print(f"seed: {asked.seed}", flush=True)  # noqa: T201
     counts = {kind: Counter[str]() for kind in KINDS}
     disagreements = 0
     for seed in range(asked.seed, asked.seed + asked.histories):

@@ -22,6 +22,7 @@ sys.path.insert(0, str(Path(__file__).parents[1]))
 from definitions.isolation import Transaction  # found by the line above
 from definitions.isolation_agreement import ADJACENT, ENGINES, EQUIVALENT, compare
 from definitions.isolation_histories import draw_transactions, enumerate_tiny
+from lib.sampling import BASE_SEED
 
 ROWS = (
     "histories",
@@ -54,10 +55,13 @@ def main() -> int:
     """Run what the arguments ask for."""
     arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument("--histories", type=int, default=100_000, help="number of random histories")
-    arguments.add_argument("--seed", type=int, default=0, help="seed of the first random history")
+    arguments.add_argument(
+        "--seed", type=int, default=BASE_SEED, help="seed of the first random history; default: $UPHELD_SEED or 0"
+    )
     arguments.add_argument("--processes", type=int, default=2, help="number of worker processes")
     arguments.add_argument("--no-tiny", action="store_true", help="skip the tiny histories")
     asked = arguments.parse_args()
+    print(f"seed: {asked.seed}", flush=True)  # noqa: T201
     tiny, random, shown = Counter[object](), Counter[object](), 0
     with ProcessPoolExecutor(asked.processes) as pool:
         for total, cases in (

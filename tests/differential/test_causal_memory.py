@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 import networkx as nx
 import pytest
+from sampling import until
 
 from upheld import Refuted, Upheld, parse
 from upheld.checkers.assess import assess
@@ -115,8 +116,11 @@ def compare(seed):
 
 
 @pytest.mark.slow
-def test_causal_memory_agrees_with_brute_force():
-    assert set(map(compare, range(60))) == {(Upheld, Upheld), (Refuted, Upheld), (Refuted, Refuted)}
+def test_causal_memory_agrees_with_brute_force(seeds):
+    expected = {(Upheld, Upheld), (Refuted, Upheld), (Refuted, Refuted)}
+    outcomes = set()
+    outcomes.update(map(compare, until(seeds(60), lambda: outcomes >= expected)))
+    assert outcomes == expected
 
 
 def run_store(rng, count, sessions=3):

@@ -6,7 +6,7 @@ a few operations, and on random ones. Checkers are those that the lattice names,
 
 from __future__ import annotations
 
-import os
+import math
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from importlib import import_module
@@ -15,7 +15,9 @@ from random import Random
 from typing import Any, Final, TypeAlias
 
 import pytest
+from sampling import BASE_SEED, PROFILE, SCALE, scale, until
 
+from upheld.checkers.assess import assess
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, is_vacuous, verdict_name
 from upheld.histories.history import History
 from upheld.specs.consistency.lattice import propagate, refuting
@@ -31,11 +33,13 @@ transactions = import_module("definitions.transactions")
 Broken, DECIDES, JUDGED, CHECKERS = agreement.Broken, agreement.DECIDES, agreement.JUDGED, agreement.CHECKERS
 verdicts_on, words_on = agreement.verdicts_on, agreement.words_on
 
-LONG: Final = os.environ.get("UPHELD_DIFFERENTIAL") == "long"
-SHARDS: Final = 32 if LONG else 1
-RANDOM_HISTORIES: Final = 16_000 if LONG else 96
+LONG: Final = PROFILE == "long"
+SHARDS: Final = max(1, scale(0, 32))
+STRIDE: Final = math.ceil(100 / max(SCALE, 0.1)) if LONG else 1
+"""Below its full size, the long profile takes one in so many enumerated histories. The seed selects which."""
+RANDOM_HISTORIES: Final = scale(96, 16_000)
 """Alone, against all models; a quarter as many for each of the laws whose histories are judged several times."""
-MANY_HISTORIES: Final = 1_000_000 if LONG else 480
+MANY_HISTORIES: Final = scale(480, 1_000_000)
 TOGETHER: Final = 64
 """How many are judged side by side."""
 
@@ -49,7 +53,7 @@ ODD: Final = frozenset({"thin-air-read", "own-future-read"})
 
 def part(histories: Iterable[Small], shard: int) -> Iterator[Small]:
     """The part of these that this shard looks at."""
-    return islice(histories, shard, None, SHARDS)
+    return islice(histories, shard * STRIDE + BASE_SEED % STRIDE, None, SHARDS * STRIDE)
 
 
 def every(sizes: Iterable[int]) -> Iterator[Any]:
@@ -135,17 +139,19 @@ def _all_small() -> Iterator[Small]:
 
 @shards
 def test_checkers_and_definitions_agree_on_random_histories(shard: int, record_property: Record, size) -> None:
-    random, broken, words = Random(f"agree {shard}"), Broken(), Counter[tuple[str, str]]()
-    for _ in range(size(RANDOM_HISTORIES) // SHARDS):
+    random, broken, words = Random(f"agree {BASE_SEED + shard}"), Broken(), Counter[tuple[str, str]]()
+    refutable = [name for name in JUDGED if not name.startswith(NEVER_REFUTED)]
+
+    def is_covered() -> bool:
+        return all(words[name, "upheld"] and words[name, "refuted"] for name in refutable)
+
+    for _ in until(range(size(RANDOM_HISTORIES) // SHARDS), is_covered):
         ops = enumerated.random_history(random)
         words.update(
             (name, verdict_name(verdict)) for name, verdict in _agree(ops, small.history_of(ops), broken).items()
         )
     record_property("histories: checkers, random", size(RANDOM_HISTORIES) // SHARDS)
     broken.none()
-    for name in JUDGED:
-        if not any(name.startswith(never) for never in NEVER_REFUTED):
-            assert min(words[name, "upheld"], words[name, "refuted"]) > 0, f"{name}: {words}"
 
 
 NEVER_REFUTED: Final = ("session.monotonic-writes", "register.t-visible")
@@ -183,7 +189,7 @@ def _is_least(name: str, ops: Small, verdict: Upheld) -> bool:
 @shards
 @pytest.mark.slow
 def test_checkers_and_definitions_agree_on_a_great_many_histories(shard: int, record_property: Record) -> None:
-    random = Random(f"many {shard}")
+    random = Random(f"many {BASE_SEED + shard}")
     histories = (enumerated.random_history(random) for _ in range(MANY_HISTORIES // SHARDS))
     record_property("histories: checkers, a great many", _hold_to_definitions(histories))
 
@@ -238,7 +244,7 @@ def _alone(name: str, ops: Small) -> Verdict:
 @shards
 def test_what_verdicts_show_can_be_checked(shard: int, record_property: Record, size) -> None:
     """A witness is re-checked; a counter-example is refuted by itself, by definition too, and needs all of its operations."""
-    random, broken = Random(f"evidence {shard}"), Broken()
+    random, broken = Random(f"evidence {BASE_SEED + shard}"), Broken()
     for _ in range(size(RANDOM_HISTORIES) // SHARDS // 4):
         ops = enumerated.random_history(random)
         history = small.history_of(ops)
@@ -283,7 +289,7 @@ def test_what_says_the_same_is_judged_the_same(shard: int, record_property: Reco
 
     In a safe register such a write does tell something: a read that overlaps any write may return anything.
     """
-    random, broken = Random(f"same {shard}"), Broken()
+    random, broken = Random(f"same {BASE_SEED + shard}"), Broken()
     for _ in range(size(RANDOM_HISTORIES) // SHARDS // 4):
         ops = enumerated.random_history(random)
         verdicts = verdicts_on(small.history_of(ops))
@@ -309,7 +315,7 @@ def test_what_is_not_known_refutes_nothing(shard: int, record_property: Record, 
 
     As a part of all, values may come from nowhere. As an excerpt, it is upheld where the whole is.
     """
-    random, broken = Random(f"outside {shard}"), Broken()
+    random, broken = Random(f"outside {BASE_SEED + shard}"), Broken()
     for _ in range(size(RANDOM_HISTORIES) // SHARDS // 4):
         whole = enumerated.random_history(random)
         upheld = {name for name, told in words_on(small.history_of(whole)).items() if told == "upheld"}
@@ -330,17 +336,18 @@ def test_what_is_not_known_refutes_nothing(shard: int, record_property: Record, 
 
 @shards
 def test_checker_and_definition_agree_on_transactions(shard: int, record_property: Record) -> None:
-    random, words, name = Random(f"transactions {shard}"), Counter[str](), "isolation.causal"
+    random, words, name = Random(f"transactions {BASE_SEED + shard}"), Counter[str](), "isolation.causal"
     decide = import_module(f"upheld.checkers.{MODELS[name].checker}").decide
-    for _ in range(RANDOM_HISTORIES // SHARDS // 4):
+    count = RANDOM_HISTORIES // SHARDS // 4
+    for _ in until(range(count), lambda: min(words["upheld"], words["refuted"]) * 10 >= count):
         txns = transactions.random_transactions(random)
         history = transactions.history_of(txns)
         verdict = decide(history, [name])[name]
         words[verdict_name(verdict)] += 1
-        has_read = any(step[0] == "r" for each in history.operations if each.outcome == "ok" for step in each.argument)
-        expected = (Upheld if has_read else Undecided) if transactions.is_causal(txns) else Refuted
+        expected = Upheld if transactions.is_causal(txns) else Refuted
         assert isinstance(verdict, expected), f"{expected.__name__} expected, {verdict}\n{transactions.told(txns)}"
         if isinstance(verdict, Upheld):
             verdict.witness.recheck(history)
-    assert min(words["upheld"], words["refuted"]) * 10 >= words.total(), words
-    record_property("histories: transactions", RANDOM_HISTORIES // SHARDS // 4)
+        if not any(txn.reads and not txn.is_pending for txn in txns):  # `decide` leaves this rule to its callers
+            assert is_vacuous(assess(history, consistency=name).verdict), transactions.told(txns)
+    record_property("histories: transactions", words.total())

@@ -230,8 +230,8 @@ def test_only_unseen_updates_are_waived(history, is_waived):
 
 
 @pytest.mark.parametrize("has_real_time", [True, False])
-def test_the_count_on_a_table_of_transactions_agrees_with_the_general_one(has_real_time, size):
-    for rng in map(random.Random, range(size(200))):
+def test_the_count_on_a_table_of_transactions_agrees_with_the_general_one(has_real_time, seeds):
+    for rng in map(random.Random, seeds(200)):
         calls = []
         for number in range(rng.randint(1, 4)):
             steps = [rng.choice([f'["r",{rng.randrange(2)},null]', f'["w",{key},{number}]']) for key in range(2)]

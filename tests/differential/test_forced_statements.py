@@ -10,6 +10,7 @@ from dataclasses import replace
 
 import pytest
 from definitions.orders import deeds, has_an_order
+from sampling import until
 
 from upheld import History, Linearizable, Refuted, parse
 from upheld.specs.objects import CasRegister, Queue
@@ -59,10 +60,10 @@ def history_of(steps: list[tuple[str, object]]) -> History:
 
 @pytest.mark.parametrize(("model", "steps"), [(CasRegister(), cas_steps), (Queue(), queue_steps)], ids=["cas", "queue"])
 @pytest.mark.slow
-def test_every_must_is_forced(model, steps) -> None:
-    rng, confirmed = random.Random(7), Counter[str]()
-    for _ in range(200):
-        history = history_of(steps(rng))
+def test_every_must_is_forced(model, steps, seeds) -> None:
+    confirmed = Counter[str]()
+    for seed in until(seeds(200), lambda: confirmed.keys() == {"effect", "result"}):
+        history = history_of(steps(random.Random(seed)))
         verdict = Linearizable(model).check(history)
         if not isinstance(verdict, Refuted):
             continue
@@ -79,4 +80,3 @@ def test_every_must_is_forced(model, steps) -> None:
                 json.dumps(each) for each in results if has_an_order([*before, replace(last, answer=each)], model)
             }
             assert possible <= {*re.findall(r"\d|null", match[1])} or "others" in text, text
-    assert confirmed.keys() == {"effect", "result"}

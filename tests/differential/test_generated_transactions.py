@@ -35,11 +35,10 @@ def make(tmp_path: Path, model: str) -> Make:
     return read
 
 
-@pytest.mark.parametrize("seeds", [4, pytest.param(200, marks=pytest.mark.long)])
 @pytest.mark.slow
-def test_brute_force_upholds_the_level(make: Make, seeds: int) -> None:
+def test_brute_force_upholds_the_level(make: Make, seeds) -> None:
     for level in LEVELS:
-        for seed in range(seeds):
+        for seed in seeds(4, 200):
             history = make(consistency=level, operations=8, processes=2 + seed % 4, keys=2 + seed % 3, seed=seed)
             assert find_upheld(transactions_of(history), [level]), (level, seed)
 

@@ -9,6 +9,7 @@ import pytest
 from definitions.isolation import LEVELS
 from definitions.isolation_agreement import ADJACENT, EQUIVALENT, compare
 from definitions.isolation_histories import draw_transactions, enumerate_tiny
+from sampling import until
 
 from upheld.specs.consistency.lattice import family
 
@@ -25,9 +26,13 @@ def test_checkers_agree_with_brute_force_on_tiny_histories() -> None:
 
 
 @pytest.mark.slow
-def test_checkers_agree_with_brute_force_on_random_histories_that_separate_all_levels() -> None:
+def test_checkers_agree_with_brute_force_on_random_histories_that_separate_all_levels(seeds) -> None:
     counts = Counter[object]()
-    for seed in range(200):
+
+    def is_covered() -> bool:
+        return all(counts[pair] for pair in ADJACENT if pair != EQUIVALENT)
+
+    for seed in until(seeds(200, 1_000), is_covered):
         problem = compare(draw_transactions(seed), seed, counts)
         assert problem is None, f"seed {seed}: {problem}"
     assert [pair for pair in ADJACENT if not counts[pair]] == [EQUIVALENT]

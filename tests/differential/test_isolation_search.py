@@ -8,6 +8,7 @@ from random import Random
 import pytest
 from definitions.isolation import Transaction
 from definitions.isolation_histories import to_history
+from sampling import until
 
 from upheld import native
 from upheld.checkers.isolation.encoding import encode
@@ -37,11 +38,10 @@ def from_formula(variables, clauses):
 
 
 @pytest.mark.skipif(native.core is None, reason="compares with the Rust core")
-@pytest.mark.parametrize("count", [4, pytest.param(300, marks=pytest.mark.long)])
 @pytest.mark.slow
-def test_backends_agree_and_prove_their_results(count):
+def test_backends_agree_and_prove_their_results(seeds):
     outcomes = set()
-    for seed in range(count):
+    for seed in until(seeds(4, 300), lambda: outcomes >= {*product(("serial", "snapshot"), (True, False))}):
         random = Random(seed)
         variables = random.randint(4, 10)
         clauses = [
@@ -58,4 +58,3 @@ def test_backends_agree_and_prove_their_results(count):
                 else:
                     assert find_witness_error(result.witness, table, level) is None, (seed, level)
             outcomes.add((level.rule, bool(fast.core)))
-    assert outcomes >= {*product(("serial", "snapshot"), (True, False))}

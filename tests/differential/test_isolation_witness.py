@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 from definitions.isolation import find_upheld
 from definitions.isolation_histories import draw_transactions, repeats_values, to_history
+from sampling import until
 
 from upheld.checkers.isolation import witness
 from upheld.checkers.isolation.encoding import encode
@@ -14,12 +15,11 @@ from upheld.checkers.isolation.result import Witness
 from upheld.checkers.isolation.solver import Solver
 
 
-@pytest.mark.parametrize("count", [80, pytest.param(3000, marks=pytest.mark.long)])
 @pytest.mark.slow
-def test_witness_of_another_level_is_rejected(count, monkeypatch):
+def test_witness_of_another_level_is_rejected(monkeypatch, seeds):
     monkeypatch.setattr(witness, "BLOCK_SIZE", 2)
     errors = set()
-    for seed in range(count):
+    for seed in until(seeds(80, 3_000), lambda: len(errors) >= 8):  # noqa: B023
         transactions = draw_transactions(seed)
         if repeats_values(transactions):
             continue
@@ -31,4 +31,3 @@ def test_witness_of_another_level_is_rejected(count, monkeypatch):
         for each in {*found.values(), Witness(in_order, in_order)}:
             errors |= {witness.find_witness_error(each, table, LEVELS[name]) for name in LEVELS if name not in upheld}
         assert None not in errors, seed
-    assert len(errors) >= 8

@@ -1,19 +1,19 @@
 """Whoever takes the operations of a story, and asks the same question about them alone, finds them refuted for the same reason.
 
-    UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_judged_alone.py
+    UPHELD_SCALE=100 UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_judged_alone.py
 
 judges 10,000 random histories of each workload that `upheld check` tells by itself, and of each question that it may be asked.
 """
 
 from __future__ import annotations
 
-import os
 from collections.abc import Mapping, Sequence
 from itertools import combinations, permutations, product
 from random import Random
 from typing import Any, Final
 
 import pytest
+from sampling import until
 
 from upheld.checkers.assess import assess
 from upheld.checkers.verdict import Refuted
@@ -22,7 +22,7 @@ from upheld.histories.history import Header, History
 from upheld.histories.notation import render
 from upheld.histories.values import freeze
 
-HISTORIES: Final = 10_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 10
+HISTORIES: Final = (10, 10_000)
 
 NOTHING: Final = (None,)
 NUMBERS: Final = (1, 2, 3, 4)
@@ -144,32 +144,35 @@ def proves_itself(history: History, **asked: Any) -> bool:
 
 @pytest.mark.parametrize("workload", WORKLOADS)
 @pytest.mark.sampled
-def test_the_operations_of_a_story_are_refuted_when_they_are_judged_alone(workload: str) -> None:
-    refuted = sum(proves_itself(random_history(workload, seed)) for seed in range(HISTORIES))
-    assert refuted > HISTORIES / 20
+def test_the_operations_of_a_story_are_refuted_when_they_are_judged_alone(workload: str, seeds) -> None:
+    sample = seeds(*HISTORIES)
+    refuted = 0
+    for seed in until(sample, lambda: refuted > len(sample) / 20):  # noqa: B023
+        refuted += proves_itself(random_history(workload, seed))
 
 
 @pytest.mark.parametrize("question", QUESTIONS)
 @pytest.mark.parametrize("workload", ["register with cas", "keys in arguments", "transactions"])
-@pytest.mark.long
-def test_so_they_are_whatever_is_asked(workload: str, question: str) -> None:
-    for seed in range(HISTORIES // 2):
+@pytest.mark.slow
+def test_so_they_are_whatever_is_asked(workload: str, question: str, seeds) -> None:
+    for seed in seeds(5, 5_000):
         proves_itself(random_history(workload, seed), consistency=question)
         proves_itself(random_history(workload, seed), consistency=question, outside="start")
 
 
 @pytest.mark.parametrize("outside", ["start", "anything"])
-def test_so_are_those_of_excerpts_and_of_histories_with_a_start(outside: Any, size) -> None:
-    for seed in range(size(HISTORIES)):
+def test_so_are_those_of_excerpts_and_of_histories_with_a_start(outside: Any, seeds) -> None:
+    for seed in seeds(*HISTORIES):
         history = random_history("register", seed)
         proves_itself(history, outside=outside)
         proves_itself(History(history.columns, header=Header(initial=2)))
 
 
-def test_so_are_those_of_replicas_that_do_not_come_together(size) -> None:
+def test_so_are_those_of_replicas_that_do_not_come_together(seeds) -> None:
     phases = [Event(process=PHASES, kind=Kind.INFO, action=name) for name in ("heal", "quiet", "final")]
+    sample = seeds(*HISTORIES)
     refuted = 0
-    for seed in range(size(HISTORIES)):
+    for seed in until(sample, lambda: refuted > len(sample) / 20):  # noqa: B023
         rng, events = Random(seed), [*random_history("set", seed), *phases]
         for client in (10, 11):
             events += [
@@ -177,4 +180,3 @@ def test_so_are_those_of_replicas_that_do_not_come_together(size) -> None:
                 event(client, Kind.OK, "read", rng.choice(LISTS[-5:])),
             ]
         refuted += proves_itself(History.of_events(events), consistency="eventual")
-    assert refuted > size(HISTORIES) / 20

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import os
 from collections import Counter
 from importlib import import_module
 from random import Random
 from typing import Final
 
 import pytest
+from sampling import until
 
 from upheld.checkers.consistency import ConsistencyCheck
 from upheld.checkers.reads_from.relation import Outside
@@ -16,14 +16,16 @@ from upheld.checkers.reads_from.relation import Outside
 random_history = import_module("definitions.enumerate").random_history
 history_of = import_module("definitions.small").history_of
 
-HISTORIES: Final = 4_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 40
+HISTORIES: Final = (40, 4_000)
 
 
 @pytest.mark.parametrize("outside", ["nothing", "start", "anything"])
 @pytest.mark.slow
-def test_asking_every_checker_says_what_follows_from_those_that_are_needed(outside: Outside) -> None:
+def test_asking_every_checker_says_what_follows_from_those_that_are_needed(outside: Outside, seeds) -> None:
     seen: Counter[str] = Counter()
-    for seed in range(HISTORIES):
+    tried = ("upheld",) if outside == "anything" else ("upheld", "refuted")  # somebody outside explains nearly all
+    sample = seeds(*HISTORIES)
+    for seed in until(sample, lambda: min(seen[word] for word in tried) > len(sample)):
         history = history_of(random_history(Random(seed)))
         needed, every = (ConsistencyCheck(history=history, outside=outside) for _ in range(2))
         needed.decide_all()
@@ -31,5 +33,3 @@ def test_asking_every_checker_says_what_follows_from_those_that_are_needed(outsi
         words, expected = ({name: told.word for name, told in each.conclusions().items()} for each in (needed, every))
         assert words == expected, f"seed {seed}"
         seen.update(words.values())
-    tried = ("upheld",) if outside == "anything" else ("upheld", "refuted")  # somebody outside explains nearly all
-    assert min(seen[word] for word in tried) > HISTORIES, "both must have been tried"

@@ -1,20 +1,20 @@
 """Changes that must not affect a verdict, and corruptions that must not go unnoticed, for every model and format."""
 
 import copy
-import os
 import random
 from types import SimpleNamespace
 
 import pytest
 from definitions.orders import is_linearizable
 from definitions.recordings import NUMBERS, formats_of, history_of, operations_of, write
+from sampling import BASE_SEED, scale, until
 
 from upheld import Call, MalformedHistory, Refuted, Undecided, Upheld, check_linearizability, read_history
 from upheld.specs.initial_state import with_initial_state
 from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.registry import MODELS
 
-SEEDS = range(40 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 1)
+SEEDS = range(BASE_SEED, BASE_SEED + scale(1, 40))
 
 COMPARE_ONLY = sorted(MODELS.keys() - {
     "bank", "counter", "priority-queue", "mutex", "owned-mutex", "reentrant-mutex", "fenced-mutex", "semaphore",
@@ -108,7 +108,7 @@ def renaming(rng):
 
 
 @pytest.mark.parametrize("name", COMPARE_ONLY)
-@pytest.mark.long
+@pytest.mark.slow
 def test_renaming_values_never_changes_the_verdict(name, tmp_path):
     for number, format_name in enumerate(formats_of(name)):
         for seed in (101 * number + each for each in SEEDS):
@@ -180,8 +180,9 @@ def corrupt(operations, rng):
 @pytest.mark.sampled
 def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tmp_path):
     outcomes = set()
-    for number, format_name in enumerate(formats_of(name)):
-        for seed in (100 * number + 2 * each for each in range(len(SEEDS) + 1)):
+    for sample in until(range(SEEDS.start, SEEDS.stop + 1), lambda: outcomes - {Upheld}):
+        for number, format_name in enumerate(formats_of(name)):
+            seed = 100 * number + 2 * sample
             corrupted = corrupt(operations_of(name, seed, without={"watch"}), random.Random(seed))  # a watch may lag
             try:
                 verdict = verdict_of(corrupted, name, format_name, tmp_path)
@@ -191,7 +192,6 @@ def test_a_corrupted_field_is_refuted_or_valid_or_named_in_the_coverage(name, tm
             if isinstance(verdict, Upheld) and not is_valid(corrupted, name):
                 named = [entry for entry in verdict.coverage if entry.kind in {"field", "value"}]
                 assert named, (format_name, seed, corrupted)
-    assert outcomes - {Upheld}, "no corruption was noticed, so the test proves nothing"
 
 
 @pytest.mark.parametrize("part", ["request", "response"])

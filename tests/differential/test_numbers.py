@@ -52,13 +52,13 @@ def two_spellings(name, seed):
 
 
 @pytest.mark.parametrize("name", MODELS)
-def test_floats_change_no_verdict_in_any_format(name, size, tmp_path):
+def test_floats_change_no_verdict_in_any_format(name, seeds, tmp_path):
     def verdict(operations, initial, format_name, model):
         history = read_history(write(operations, format_name, tmp_path / "history"), initial=initial)
         return type(assess(history, model=model).verdict)
 
     for number, format_name in enumerate(formats_of(name)):
-        for seed in range(101 * number, 101 * number + size(5)):
+        for seed in (101 * number + each for each in seeds(5)):
             integers, floats = two_spellings(name, seed)
             model = name if seed % 3 else None
             assert verdict(*floats, format_name, model) is verdict(*integers, format_name, model), (format_name, seed)

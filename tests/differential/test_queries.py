@@ -124,8 +124,8 @@ def random_transactions(rng):
 
 
 @pytest.mark.slow
-def test_against_brute_force(history, size):
-    for seed in range(size(200)):
+def test_against_brute_force(history, seeds):
+    for seed in seeds(200):
         transactions = random_transactions(Random(seed))
         assert_levels(history(transactions), find_upheld(transactions, INITIAL))
 

@@ -1,6 +1,6 @@
 """Damaged files are a history or are refused, the same in both engines; `readers.py` tries as many as one likes.
 
-    UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_readers.py
+    UPHELD_SCALE=100 UPHELD_DIFFERENTIAL=long pytest -m "" tests/differential/test_readers.py
 
 reads 3,000 of each format.
 """
@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import io
 import json
-import os
 from importlib import import_module
 from unittest.mock import patch
 
 import pytest
+from sampling import until
 
 from upheld import native
 from upheld.histories.errors import MalformedHistory
@@ -25,7 +25,7 @@ from upheld.histories.loading.options import DEFAULT_OPTIONS
 readers = import_module("definitions.readers")
 damage = import_module("definitions.damage")
 
-FILES = 3_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 40
+FILES = (40, 3_000)
 JSON = b'{"index":0,"process":0,"type":"%b","f":"write","value":%b}\n'
 EDN = b"{:process 0, :type :%b, :f :write, :value %b}\n"
 LOG = b"INFO  jepsen.util - 0\t:%b\t:write\t%b\n"
@@ -38,8 +38,11 @@ def writes(line: bytes, *values: bytes) -> bytes:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [codec.NAME for codec in CODECS])
 @pytest.mark.sampled
-def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name) -> None:
-    assert {readers.judged(*readers.case(name, 0, number)) for number in range(FILES)} == {"read", "refused"}
+def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name, seeds) -> None:
+    outcomes = set()
+    for number in until(seeds(*FILES), lambda: outcomes >= {"read", "refused"}):
+        outcomes.add(readers.judged(*readers.case(name, 0, number)))
+    assert outcomes == {"read", "refused"}
 
 
 @pytest.mark.parametrize(("line", "nil"), [(JSON, b"null"), (EDN, b"nil"), (LOG, b"nil")])

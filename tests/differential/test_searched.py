@@ -10,8 +10,8 @@ from upheld import Upheld
 from upheld.checkers.assess import assess
 
 
-def test_the_search_agrees_with_brute_force(size) -> None:
-    results = [compare(seed) for seed in range(size(400))]
+def test_the_search_agrees_with_brute_force(seeds) -> None:
+    results = [compare(seed) for seed in seeds(400)]
     assert not [problem for _, _, problem in results if problem]
     assert {outcome for _, outcome, _ in results} == {"upheld", "refuted"}
 

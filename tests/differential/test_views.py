@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from importlib import import_module
 from random import Random
 from typing import Any, Final
@@ -18,14 +17,12 @@ pytestmark = pytest.mark.skipif(native.core is None, reason="the native core is 
 
 enumerated, small = import_module("definitions.enumerate"), import_module("definitions.small")
 
-HISTORIES: Final = 20_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 1_500
+HISTORIES: Final = (1_500, 20_000)
 
 
-def pasts(*, is_causal: bool) -> list[Any]:
+def pasts(seeds: range, *, is_causal: bool) -> list[Any]:
     """What came before what in random histories; without those where causality is broken, so that nobody would look for views."""
-    told = (
-        BadPatterns(reads_from(small.history_of(enumerated.random_history(Random(seed))))) for seed in range(HISTORIES)
-    )
+    told = (BadPatterns(reads_from(small.history_of(enumerated.random_history(Random(seed))))) for seed in seeds)
     return [each.causal_order for each in told if not (is_causal and (each.circular or each.overwritten))]
 
 
@@ -35,8 +32,8 @@ def shown(seen: list[SessionView]) -> list[object]:
 
 @pytest.mark.parametrize(("is_causal", "by_key"), [(True, False), (False, False), (False, True)])
 @pytest.mark.slow
-def test_both_find_the_same(monkeypatch: pytest.MonkeyPatch, *, is_causal: bool, by_key: bool) -> None:
-    told = pasts(is_causal=is_causal)
+def test_both_find_the_same(monkeypatch: pytest.MonkeyPatch, seeds, *, is_causal: bool, by_key: bool) -> None:
+    told = pasts(seeds(*HISTORIES), is_causal=is_causal)
     mine = [list(views(past, is_causal=is_causal, by_key=by_key)) for past in told]
     with monkeypatch.context() as patched:
         patched.setattr(native, "core", None)

@@ -3,12 +3,18 @@
 import math
 import os
 import secrets
+from collections.abc import Callable, Iterator
 
 PROFILE = os.environ.setdefault("UPHELD_DIFFERENTIAL", "small")
 """The size of randomized tests: "small", "normal" or "long". With "small", the normal size is among the slow tests."""
 
-SCALE = float(os.environ.get("UPHELD_SCALE") or 2)
-"""The percentage of its full size at which the long profile runs each test."""
+SCALE = float(os.environ.get("UPHELD_SCALE") or 0.2)
+"""The size of the long profile, from 0 (the normal size of each test) to 100 (its full size)."""
+
+FULL_FACTOR = 20
+"""The full size of a test that does not give one, as a multiple of its normal size."""
+
+EXTRA_SEEDS_MAX = 2_000
 
 
 def take_seed() -> int | None:
@@ -33,12 +39,22 @@ BASE_SEED = CHOSEN_SEED or 0
 
 
 def scale(normal: int, full: int | None = None) -> int:
-    """Return `normal`, or in the long profile `SCALE` percent of `full` if that is more.
-
-    By default, `full` is 100 times `normal`.
-    """
+    """Return `normal`, or in the long profile the size that is `SCALE` percent of the way from `normal` to `full`."""
     if PROFILE != "long":
         return normal
     if full is None:
-        full = 100 * normal
-    return max(normal, math.ceil(full * SCALE / 100))
+        full = FULL_FACTOR * normal
+    return normal + math.ceil((full - normal) * SCALE / 100)
+
+
+def until(seeds: range, is_covered: Callable[[], object]) -> Iterator[int]:
+    """Yield `seeds`, and then further ones until `is_covered()`. Fail if that never happens.
+
+    A test that must meet certain cases uses this, because a fixed number of seeds may miss them by chance.
+    """
+    yield from seeds
+    for seed in range(seeds.stop, seeds.stop + EXTRA_SEEDS_MAX):
+        if is_covered():
+            return
+        yield seed
+    raise AssertionError(f"{len(seeds) + EXTRA_SEEDS_MAX} seeds did not give all the cases that the test must meet")

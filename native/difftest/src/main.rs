@@ -1,11 +1,11 @@
 //! Differential tests of the linearizability monitors and the search against brute force.
 //!
-//!     cargo run --release --manifest-path native/difftest/Cargo.toml -- [HISTORIES] [PROPERTY...]
+//!     cargo run --release --manifest-path native/difftest/Cargo.toml -- [--seed N] [HISTORIES] [PROPERTY...]
 //!
 //! Generates HISTORIES small histories (default: a million) for each object, such as `queue`, and for the `search`. The
 //! other properties of each object, such as `queue/long`, get fewer. Prints a line for each property, or its first
 //! counterexample. Exits with 1 if there is a counterexample or a monitor leaves too many histories undecided, and with
-//! 2 if a property does not exist.
+//! 2 if a property does not exist. The histories have the seeds from N on (default: 0).
 
 #[path = "../../src/counting_sort.rs"]
 mod counting_sort;
@@ -35,6 +35,15 @@ use mutants::main;
 #[cfg(not(feature = "mutants"))]
 fn main() -> ExitCode {
     let mut arguments: Vec<String> = std::env::args().skip(1).collect();
+    let mut first_seed = 0;
+    if arguments.first().is_some_and(|first| first == "--seed") {
+        let Some(seed) = arguments.get(1).and_then(|text| text.parse().ok()) else {
+            eprintln!("--seed needs a non-negative integer.");
+            return ExitCode::from(2);
+        };
+        first_seed = seed;
+        arguments.drain(..2);
+    }
     let count = arguments.first().and_then(|first| first.parse().ok());
     if count.is_some() {
         arguments.remove(0);
@@ -47,15 +56,16 @@ fn main() -> ExitCode {
     }
     properties.retain(|property| arguments.is_empty() || arguments.iter().any(|name| property.matches(name)));
     let count = |property: &Property| property.cases(count.unwrap_or(1_000_000));
-    let held: Vec<u64> = properties.iter().filter(|property| holds(property, count(property))).map(count).collect();
+    let held: Vec<u64> =
+        properties.iter().filter(|property| holds(property, first_seed, count(property))).map(count).collect();
     println!("{} of {} properties hold on {} histories", held.len(), properties.len(), held.iter().sum::<u64>());
     ExitCode::from(u8::from(held.len() < properties.len()))
 }
 
 /// Tests a property on `count` histories, prints the outcome, and returns whether it holds.
-fn holds(property: &Property, count: u64) -> bool {
+fn holds(property: &Property, first_seed: u64, count: u64) -> bool {
     let (name, mut upheld, mut refuted, mut undecided) = (&property.name, 0u64, 0u64, 0u64);
-    for seed in 0..count {
+    for seed in (0..count).map(|number| first_seed.wrapping_add(number)) {
         let case = property.case(seed);
         let verdicts = case.verdicts();
         if let Some(error) = case.find_error(&verdicts) {

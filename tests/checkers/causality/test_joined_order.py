@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from collections import Counter
 from random import Random
 
 import pytest
+from sampling import until
 
 from upheld import native
 from upheld.checkers.causality import decision, joined_order
@@ -18,7 +18,7 @@ from upheld.checkers.verdict import Refuted, Upheld, Verdict, verdict_name
 from upheld.histories.event import Kind
 from upheld.histories.history import History, HistoryBuilder
 
-HISTORIES = 1_000 if os.environ.get("UPHELD_DIFFERENTIAL") == "long" else 12
+HISTORIES = (12, 1_000)
 MODELS = ("causal.weak", "causal.convergence", "causal.real-time")
 
 
@@ -53,11 +53,12 @@ def verdicts(history: History) -> dict[str, Verdict]:
 
 @pytest.mark.sampled
 @pytest.mark.parametrize("engine", ["native", "pure"])
-def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.MonkeyPatch, size) -> None:
+def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.MonkeyPatch, seeds) -> None:
     if engine == "pure":
         monkeypatch.setattr(native, "core", None)
     seen = Counter[str]()
-    for seed in range(size(HISTORIES)):
+    sample = seeds(*HISTORIES)
+    for seed in until(sample, lambda: min(seen["joined"], seen["upheld"], seen["refuted"]) > len(sample) / 4):
         history = replicated(seed, 70, lag=(0, 2, 12)[seed % 3], timeouts=0.4, errors=(0, 0.1)[seed % 2])
         expected = verdicts(history)
         with monkeypatch.context() as patched:
@@ -73,7 +74,6 @@ def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.Mo
                 verdict.witness.recheck(history)
             elif isinstance(verdict, Refuted):
                 assert isinstance(verdicts(verdict.anomaly.history)[name], Refuted), (seed, name)
-    assert min(seen["joined"], seen["upheld"], seen["refuted"]) > size(HISTORIES) / 4, seen
 
 
 @pytest.mark.parametrize("errors", [pytest.param(0.0, id="causal"), pytest.param(0.002, id="reads of ancient values")])
