@@ -1,27 +1,22 @@
-"""The options with which `upheld check` repeats the check of a claim on a history."""
+"""The options with which `upheld check` repeats the check of a user's own claim on a history."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from typing import Any
 
 from ..checkers.assess import Consistent, Linearizable
 from ..checkers.consistency import LINEARIZABLE
-from ..checkers.verdict import Checker, OnHistory, RunChecker, Shared, WithoutAction
+from ..checkers.verdict import Checker, OnHistory, RunChecker
 from ..specs.model import model_name
 from ..specs.objects.registry import MODELS, model_named
-from .conformance.services import WithCoverage
-from .conformance.transactions.replies import WithReplyCheck
 from .services.checker import ServiceChecker
 
 
-def find_check_options(checker: RunChecker, actions: Collection[str]) -> list[str] | None:
-    """Return the options that make the same check on histories with these actions, or None if none are known to."""
-    if isinstance(checker, Shared | WithReplyCheck | WithCoverage):
-        return find_check_options(checker.checker, actions)
+def find_check_options(checker: RunChecker) -> list[str] | None:
+    """Return the options that make the same check, or None if none are known to."""
     if isinstance(checker, ServiceChecker):
         return _find_service_options(checker)
-    if isinstance(checker, OnHistory) or (isinstance(checker, WithoutAction) and checker.action not in actions):
+    if isinstance(checker, OnHistory):
         return _find_history_options(checker.checker)
     return None
 

@@ -23,7 +23,7 @@ from ..histories.files import read_history
 from ..histories.formats.json.notes import decode_note
 from ..histories.history import History
 from ..histories.kept import KeptEvidence, RecordedVerdict
-from ..histories.trace import Note, Trace
+from ..histories.trace import LIFECYCLE, Trace
 from ..usercode.blame import format_exception
 from ..usercode.time_limits import TimeUp, time_limit
 from .claim import Claim, Trials
@@ -33,8 +33,9 @@ lazy from ..harness.campaigns.checking import apply_checker, count_at_risk
 lazy from ..harness.campaigns.notes import missing_kinds, recorded_kinds
 lazy from .applicability import why_not_applicable
 lazy from .built_in import find_recorded_claim, select_claims
-lazy from .conformance.suite import needed_notes
+lazy from .conformance.suite import SuiteClaim, needed_notes
 lazy from .exhaustive.counterexample import check_schedule
+lazy from .notes_read import find_notes_read
 
 
 @dataclass(frozen=True)
@@ -157,31 +158,57 @@ class _Decider:
 
     def _decide(self, claim: Claim, recorded: RecordedVerdict | None) -> Verdict:
         record = self.kept.record
-        trace = _MissingTrace() if self.kept.trace is None else self.kept.trace
+        trace = Trace() if self.kept.trace is None else self.kept.trace
         # The reader has checked this for a file, but a saved run has several files.
-        if len(self.history) < record.events or (self.kept.trace is not None and len(trace) < record.notes):
+        if len(self.history) < record.events or len(trace) < record.notes:
             return _undecided("the run was cut short or edited: it has fewer events or notes than were saved")
-        if recorded is None and (reason := _explain_inapplicable(claim, self.kept.trace)):
-            return _undecided(reason)
-
         diagnostics = tuple(map(decode_note, record.diagnostics))
         evidence = Evidence(self.history, trace, record.exceptions, record.raised, diagnostics)
         try:
             with time_limit(self.timeout_s):
-                verdict = self._check(claim, evidence, recorded)
+                gap = self._explain_gap(claim, recorded)
+                return _undecided(gap) if gap else self._check(claim, evidence, recorded)
         except TimeUp:
             return _undecided("the check reached its time limit; raise --timeout")
         except Exception as error:  # the notes come from a file, and may hold any value
+            if system := self._find_other_system(claim):
+                cause = format_exception(error.__cause__ or error)
+                return _undecided(f"the claim is about {system}, and its checker cannot read this history: {cause}")
             problem = str(error)
             if not isinstance(error, UpheldError):
                 problem = f"the checker of {claim.id} cannot read the notes: {format_exception(error)}"
             # The notes of an earlier release may have another form, and its runs must still open.
             if not self.kept.is_older:
                 raise UsageError(problem) from error
-            verdict = _undecided(problem)
-        if isinstance(trace, _MissingTrace) and trace.is_needed:
-            return _undecided(trace.explain())
-        return verdict
+            return _undecided(problem)
+
+    def _find_other_system(self, claim: Claim) -> str:
+        """Return the system that a claim is about if the history is not of that system, or else ""."""
+        assert isinstance(claim.by, Trials)
+        is_own = isinstance(claim, SuiteClaim) or claim.by.system == self.history.header.system
+        return "" if is_own else claim.by.system
+
+    def _explain_gap(self, claim: Claim, recorded: RecordedVerdict | None) -> str:
+        """Return why the claim cannot be decided on this kind of run or on the notes that were kept, or ""."""
+        assert isinstance(claim.by, Trials)
+        trace = self.kept.trace
+        if trace is None:
+            kinds = find_notes_read(claim.by.checker, self.history)
+            if kinds is None:
+                return ""
+            needed = ", ".join(kinds) or "those that name the nodes"
+            return f"the claim needs notes that were not kept with this history: {needed}"
+        if recorded is not None:
+            return ""
+        if remedy := why_not_applicable(claim):
+            return f"the claim does not apply to this implementation: {remedy}"
+        present = recorded_kinds(trace)
+        missing = missing_kinds(needed_notes(claim), present)
+        if self._find_other_system(claim):
+            # The nodes of another system may never record such notes, so their absence proves nothing.
+            read = [each for each in find_notes_read(claim.by.checker, self.history) or () if each not in LIFECYCLE]
+            missing = missing_kinds((tuple(read),), present)
+        return f"the claim needs notes that no node recorded in this run: {', '.join(missing)}" if missing else ""
 
     def _check(self, claim: Claim, evidence: Evidence, recorded: RecordedVerdict | None) -> Verdict:
         """Return the checker's verdict, unless the run or the record shows that it does not count."""
@@ -227,34 +254,3 @@ def _explain_unknown(recorded: RecordedVerdict) -> str:
     if not recorded.claim:
         return "the file records a refutation, but not of which claim; pass --claim, --model or --consistency"
     return f"only `upheld replay` can decide {recorded.claim}, because that takes your code"
-
-
-def _explain_inapplicable(claim: Claim, trace: Trace | None) -> str:
-    """Return why a claim of a suite does not apply to the implementation or to its run, or ""."""
-    if remedy := why_not_applicable(claim):
-        return f"the claim does not apply to this implementation: {remedy}"
-    if trace is not None and (missing := missing_kinds(needed_notes(claim), recorded_kinds(trace))):
-        return f"the claim needs notes that no node recorded in this run: {', '.join(missing)}"
-    return ""
-
-
-class _MissingTrace(Trace):
-    """Stands for the notes of a file that has none, and records what a checker asks of them."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.is_needed = False
-        self._kinds: set[str] = set()
-
-    def __getattribute__(self, name: str) -> Any:
-        if name in {"_notes", "nodes"}:  # every method reads one of them
-            self.is_needed = True
-        return super().__getattribute__(name)
-
-    def of_kind(self, *kinds: str) -> list[Note]:
-        self._kinds.update(kinds)
-        return super().of_kind(*kinds)
-
-    def explain(self) -> str:
-        kinds = f": {', '.join(sorted(self._kinds))}" if self._kinds else ""
-        return f"the claim needs notes that were not kept with this history{kinds}"

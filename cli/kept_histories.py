@@ -43,8 +43,11 @@ def report_histories(output: Output, histories: HistoryFolder | None) -> dict[st
     rows = []
     for campaign, kept in histories.kept.items():
         claims = campaign.group.claims
-        checks = _list_checks(campaign, kept.folder) if kept.outcomes else {}
-        output.show(partial(_render, kept, claims, checks))
+        options = _list_check_options(campaign) if kept.outcomes else {}
+        shown = {claim: _format_check(kept.folder, each) for claim, each in options.items()}
+        output.show(partial(_render, kept, claims, shown))
+        # Without options, the command decides all claims at once.
+        checks = {claim: _format_check(kept.folder, each or ["--claim", claim]) for claim, each in options.items()}
         folder = str(kept.folder.absolute())
         rows.append(
             {"folder": folder, "claims": claims, "outcomes": kept.outcomes, "missing": kept.missing, "checks": checks}
@@ -52,19 +55,31 @@ def report_histories(output: Output, histories: HistoryFolder | None) -> dict[st
     return {"histories": rows}
 
 
-def _list_checks(campaign: Campaign, folder: Path) -> dict[str, str]:
-    """Return the `check` command of each claim that a consistency model decides."""
+def _list_check_options(campaign: Campaign) -> dict[str, list[str]]:
+    """Return the options with which `check` decides each claim. A built-in claim needs none."""
+    from ..claims.built_in import find_recorded_claim
     from ..claims.check_options import find_check_options
+    from ..harness.modules import names_built_in
+
+    group = campaign.group
+    is_suite = group.system.variant(group.variant).suite is not None
+    found: dict[str, list[str]] = {}
+    for claim, prop in campaign.properties.items():
+        if claim in campaign.notes.absent:
+            continue
+        if is_suite or (names_built_in(group.origin) and find_recorded_claim(claim, group.system.name, None)):
+            found[claim] = []
+        elif not prop.is_sometimes and (options := find_check_options(prop.checker)):
+            found[claim] = options
+    return found
+
+
+def _format_check(folder: Path, options: Sequence[str]) -> str:
     from ..platforms import shell
 
     if str(folder).startswith("-"):  # It would be read as an option.
         folder = folder.absolute()
-    checks = {}
-    for claim, prop in campaign.properties.items():
-        options = find_check_options(prop.checker, campaign.totals.successes)
-        if options and not prop.is_sometimes:
-            checks[claim] = shell.join(["upheld", "check", str(folder), *options])
-    return checks
+    return shell.join(["upheld", "check", str(folder), *options])
 
 
 def _render(kept: KeptHistories, claims: Sequence[str], checks: dict[str, str]) -> RenderableType:
@@ -80,6 +95,6 @@ def _render(kept: KeptHistories, claims: Sequence[str], checks: dict[str, str]) 
     for cause, count in kept.missing.items():
         lines.append(unwrapped(f"    missing: {counted(count, f'{cause} run')}; {MISSING_REASONS[cause]}"))
     for command in dict.fromkeys(checks.values()):
-        decided = ", ".join(claim for claim in checks if checks[claim] == command)
+        decided = format_names([claim for claim in checks if checks[claim] == command], CLAIMS_SHOWN_MAX)
         lines += [unwrapped(f"check them for {decided}:"), command_line(command)]
     return Group(*lines)

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from upheld import Consistent, KeyValue, Linearizable, Register, on_history, read_history
-from upheld.checkers.verdict import Shared, WithoutAction, all_of
+from upheld import Consistent, Linearizable, Register, on_history, read_history
+from upheld.checkers.verdict import all_of
 from upheld.claims.check_options import find_check_options
 from upheld.harness.campaigns import schedule
 from upheld.platforms import shell
@@ -64,14 +64,15 @@ def test_check_agrees_with_the_campaign_on_each_of_50_runs(upheld):
     mutant = ("raft-kv", "--mutant", "reads-local-state", "--claim", "raft.linearizable")
     result = upheld("run", *mutant, "--runs", 50, *EVERY_SEED, *KEEP, "--results", "results.jsonl")
     command = shell.split(result.out.splitlines()[-1])
-    assert command[3:] == ["--model", "kv"]
+    assert command[3:] == []
     verdicts = []
     for line in map(json.loads, Path("results.jsonl").read_text().splitlines()[1:]):
         (run,) = line["runs"]
         (path,) = Path(command[2]).glob(f"*-seed-{line['seed']}-*")
         verdict = run["judged"]["raft.linearizable"]["verdict"]
         assert outcome_of(path) == verdict
-        assert upheld("check", path, *command[3:]).status == {"upheld": 0, "refuted": 1}[verdict]
+        for options in ([], ["--model", "kv"]):
+            assert upheld("check", path, *options).status == {"upheld": 0, "refuted": 1}[verdict]
         assert len(read_history(path).operations) == run["operations"]
         verdicts.append(verdict)
     assert len(verdicts) == 50
@@ -235,22 +236,20 @@ def test_generate_points_here_if_its_file_is_named_after_a_system(upheld):
 @pytest.mark.parametrize(
     ("checker", "expected"),
     [
-        pytest.param(Shared(on_history(Consistent("causal"))), ["--consistency", "causal"], id="consistency model"),
+        pytest.param(on_history(Consistent("causal")), ["--consistency", "causal"], id="consistency model"),
         pytest.param(on_history(Linearizable(Register(7))), None, id="initial value"),
         pytest.param(on_history(Linearizable(Register(), outside="start")), None, id="option"),
         pytest.param(on_history(Linearizable(type("Mine", (Register,), {})())), None, id="subclass"),
         pytest.param(all_of(on_history(Linearizable(Register())), print), None, id="further check"),
-        pytest.param(WithoutAction(Linearizable(KeyValue()), "get"), None, id="part of the history"),
-        pytest.param(WithoutAction(Linearizable(KeyValue()), "scan"), ["--model", "kv"], id="nothing left out"),
     ],
 )
 def test_check_options_are_given_only_for_the_same_check(checker, expected):
-    assert find_check_options(checker, {"get", "put"}) == expected
+    assert find_check_options(checker) == expected
 
 
 def test_every_built_in_model_has_check_options():
     for name in MODELS:
-        assert find_check_options(on_history(Linearizable(name)), ()) == ["--model", name]
+        assert find_check_options(on_history(Linearizable(name))) == ["--model", name]
 
 
 @pytest.mark.slow
