@@ -47,7 +47,7 @@ nav:
       - Run the suites: verify.md
       - Read a failure: first-failure.md
       - Debug a failure: debugging.md
-      - Collect failure histories: failure-histories.md
+      - A tour of the failure histories: failure-histories.md
       - Test from Python: python.md
       - Plug in a node: conformance.md
       - Write your own claims: node.md
@@ -100,6 +100,7 @@ nav:
           - reference/index.md
           - reference/verdicts.md
           - reference/check-files.md
+          - reference/kept-files.md
           - reference/check-inference.md
           - reference/check-versioned.md
           - reference/check-consistency.md
