@@ -54,7 +54,8 @@ def infer_counter(view: OperationView, declared: Counter | None = None) -> Known
         return None
     reads = [action for action, meaning in meanings.items() if not meaning.sign]
     interpret_sums(view, reads)
-    with_sums = [action for action, meaning in meanings.items() if _returns_sums(view, action, meaning)]
+    is_code = _always_return_one_code(view, meanings)
+    with_sums = [action for action, each in meanings.items() if _returns_sums(view, action, each, is_code=is_code)]
     may_shrink = any(meaning.sign < 0 for meaning in meanings.values()) or any(
         isinstance(amount, int) and amount <= 0 for amount in view.distinct_arguments(*meanings)
     )
@@ -215,24 +216,20 @@ def _split_fields(recorded: Map) -> tuple[Value, Value] | None:
     return None if isinstance(key, Missing) else key, None if isinstance(amount, Missing) else amount
 
 
-def _returns_sums(view: OperationView, action: str, meaning: CounterAction) -> bool:
+def _always_return_one_code(view: OperationView, meanings: Mapping[str, CounterAction]) -> bool:
+    """Return whether the only number that updates return is 0, or is 1, which may be a status or a count of rows."""
+    updates = (action for action, meaning in meanings.items() if meaning.sign)
+    return [each for each in view.distinct_results(*updates) if type(each) is int] in ([0], [1])
+
+
+def _returns_sums(view: OperationView, action: str, meaning: CounterAction, *, is_code: bool) -> bool:
     """Return whether an update returns sums although its name does not say so. Otherwise set its results aside."""
     if not meaning.sign or meaning.returns != "nothing":
         return False
     selected = view.has_action(action) & view.has_value(view.result) & (view.raw_result != view.raw_argument)
     recorded = [*view.distinct(view.result[selected]).values()]
     is_status = len(recorded) == 1 and is_success_status(recorded[0]) and selected.sum() > 1
-    if (
-        recorded
-        and not is_status
-        and all(type(value) is int for value in recorded)
-        and (recorded != [1] or selected.sum() > 1)
-    ):
-        if recorded == [1]:
-            raise Unclear(
-                f"{view.example(selected)} occurs more than once. If 1 is the sum, pass --actions "
-                f"{action}={'increment' if meaning.sign > 0 else 'decrement'}-and-get; if it counts changed rows, omit it"
-            )
+    if recorded and not is_status and not is_code and all(type(value) is int for value in recorded):
         return True
     set_aside_results(view, action, remedy="if it is the sum, record it as a number")
     return False

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from typing import Any
 
 import numpy as np
 
 from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Kind
-from ...histories.values import identity
 from ...specs.model import Model
 from ...specs.objects.reporting_kv import Replies
 from .decisions import checked, ignored, unchecked
@@ -16,9 +15,6 @@ from .grammar import is_empty, is_success_status, split_key
 from .results import set_aside_results
 from .stored import StoredValues, initial_values
 from .view import Mask, OperationView
-
-WRONG_COUNTS_SHARE_MAX: Final = 0.1
-"""The largest share of numbers other than 0 and 1 with which the results of deletes are still counts."""
 
 
 def drop_delete_values(view: OperationView, model: Model[Any] | None) -> None:
@@ -105,7 +101,8 @@ def interpret_delete_results(view: OperationView, *, is_store: bool) -> Replies:
 def reported_results(view: OperationView) -> tuple[int, int] | None:
     """Return the results for an absent and a present key, or None if the deletes return something else.
 
-    A few other numbers among the counts are taken for wrong counts, unless they could be the removed values.
+    Numbers are counts if the command is Redis's, or if both 0 and 1 occur. Other numbers among them are then wrong
+    counts, unless all could be the removed values.
     """
     rows = view.has_action("delete") & view.is_ok
     if (view.result[rows] == view.raw_argument[rows]).all() or (view.result[rows] == view.key[rows]).all():
@@ -114,15 +111,15 @@ def reported_results(view: OperationView) -> tuple[int, int] | None:
         return False, True
     if view.results("delete") != {int}:
         return None
-    others, has_one = rows & ~_has_result(view, rows, (0, 1)), _has_result(view, rows, (1,)).any()
-    if not others.any():
-        return (0, 1) if has_one else None
     if _is_redis_delete(view):
         return 0, 1
-    written = {*map(identity, StoredValues(view, None).all)}
-    are_values = all(identity(each) in written for each in view.distinct(view.result[others]).values())
-    is_rare = others.sum() <= max(1, rows.sum() * WRONG_COUNTS_SHARE_MAX)
-    return (0, 1) if has_one and is_rare and not (are_values and 1 in written) else None
+    if not {0, 1} <= {*view.distinct_results("delete")}:
+        return None
+    others = [each for each in view.distinct_results("delete") if each not in {0, 1}]
+    if not others:
+        return 0, 1
+    stored = StoredValues(view, None)
+    return None if all(each in stored for each in (1, *others)) else (0, 1)
 
 
 def _has_result(view: OperationView, rows: Mask, results: tuple[int, ...]) -> Mask:

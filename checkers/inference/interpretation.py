@@ -30,6 +30,7 @@ from ...specs.objects.multi_register import MultiRegister
 from ...specs.objects.multiset import Multiset
 from ...specs.objects.register import INITIAL_READ
 from ...specs.objects.registry import MODELS, model_named
+from .constant_results import find_reports
 from .counters import infer_counter, interpret_sums
 from .decisions import SAME_FORM, Decision, Unclear, unchecked
 from .empty_runs import is_empty_run
@@ -111,6 +112,8 @@ def infer(
     if versioned is not None:
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     workload = _weigh(view, _interpret(view, resolved), resolved)
+    if not for_convergence:  # replicas may each report the same change
+        _account_for_constant_results(view, workload)
     if resolved is None and not workload.problem and view.actions == {"put", "get"} and not view.has_keys:
         workload = _unless_queue(view, workload, infer(history, "queue", actions=actions))
     if resolved is None and not for_convergence and (workload.problem or _may_be_list(view)):
@@ -280,6 +283,8 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         workload = named_bank_workload(view, model) if isinstance(model, Bank) else bank_workload(view)
     elif actions == {"generate"}:
         unwrap_ids(view)
+        decision = unchecked("result", "null is no ID", "record a request that got no ID as a fail", is_ambiguous=True)
+        view.apply(decision, view.has_type(view.result, type(None)))
     elif actions <= REQUEST_ACTIONS:
         workload = _interpret_requests(view, model)
     if isinstance(model, ElementSet) or (
@@ -372,6 +377,18 @@ def _take_observed_initial(view: OperationView) -> None:
 
 
 # --- other readings
+
+
+def _account_for_constant_results(view: OperationView, workload: KnownWorkload) -> None:
+    """Withhold the pass if results that were taken for acknowledgements would refute the history as reports."""
+    model = workload.model or (workload.stronger.model if workload.stronger else None)
+    if model is None or workload.problem or not view.header.has_real_time:
+        return
+    reporting, reports = find_reports(view, model)
+    if reports:
+        from .readings import check_reports
+
+        check_reports(view, model, reporting, reports)
 
 
 def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | None) -> KnownWorkload:

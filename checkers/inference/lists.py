@@ -57,7 +57,7 @@ def interpret_list(view: OperationView) -> KnownWorkload | None:
     if view.has_value(view.key[view.has_action(*reads)]).any() != any(each.key is not None for each in requests):
         raise Unclear("only the reads or only the edits name their list; record the same key with both")
     unknown = [each.operation.invocation for each in requests if each.operation.invocation not in edits]
-    if unknown := unknown or (_foreign_removals(edits) if isinstance(view.header.initial, Missing) else []):
+    if unknown := unknown or (_foreign_removals(edits, shown) if isinstance(view.header.initial, Missing) else []):
         row = view.recorded.columns.index[view.pairing.invocation] == unknown[0]
         raise Unclear(f"it is unclear which edit of a list {view.example(row)} makes; {_FORMS}")
     rename(view, reads, "read")
@@ -72,7 +72,7 @@ def interpret_list(view: OperationView) -> KnownWorkload | None:
     has_positions = any(each.inserted and each.index not in {None, UNBOUNDED} for each in edits.values())
     meanings = (each for each in get_args(Numbers)[1:] if each != "length" or not has_positions)
     others = (_parse(requests, form._replace(numbers=each)) for each in meanings)
-    readings = [edits, *(each for each in others if _is_plausible(each, edits))]
+    readings = [edits, *(each for each in others if _is_plausible(each, edits, shown))]
     name = "text" if form.is_text else "list"
     note = f"treated as a replicated {name}: operations edit it, and reads return all of it"
     return KnownWorkload(name, note, edits=tuple(_with_removed(each, removed) for each in readings))
@@ -181,18 +181,17 @@ def _is_list(
     return len(shown & _inserted(edits)) >= len(shown & arguments)
 
 
-def _is_plausible(reading: Edits, first: Edits) -> bool:
+def _is_plausible(reading: Edits, first: Edits, shown: set[Hashable]) -> bool:
     """Return whether another reading of the numbers in deletes gives each an effect, and fits the inserts."""
-    if len(reading) < len(first) or reading == first or _foreign_removals(reading):
+    if len(reading) < len(first) or reading == first or _foreign_removals(reading, shown):
         return False
     return all(edit.count or edit.removed or edit.inserted for name, edit in reading.items() if edit != first[name])
 
 
-def _foreign_removals(edits: Edits) -> list[int]:
-    """Return the deletes that name something that was never inserted, such as an ID, if most of those with a name do."""
-    inserted, named = _inserted(edits), [name for name, edit in edits.items() if edit.removed]
-    foreign = [name for name in named if not inserted.issuperset(elements_in(edits[name].removed))]
-    return foreign if 2 * len(foreign) > len(named) else []
+def _foreign_removals(edits: Edits, shown: set[Hashable]) -> list[int]:
+    """Return the deletes that name something that was neither inserted nor read, such as an ID."""
+    elements = _inserted(edits) | shown
+    return [name for name, edit in edits.items() if edit.removed and not elements.issuperset(elements_in(edit.removed))]
 
 
 def _interpret_results(view: OperationView, requests: Sequence[_Request], edits: Edits, form: Form) -> _Removed:

@@ -51,7 +51,7 @@ def infer_lock(view: OperationView, model: Model[Any] | None) -> KnownWorkload:
             for action, each in view.operations()
         ]
         _read_arguments(view, lock_ops, model)
-        _read_results(lock_ops)
+        _read_results(lock_ops, model)
         _rewrite(view, lock_ops)
         workload = workload or _choose_model(lock_ops)
     if view.header.model != workload.name:  # so that an excerpt gets the same model
@@ -62,7 +62,7 @@ def infer_lock(view: OperationView, model: Model[Any] | None) -> KnownWorkload:
     return workload
 
 
-def _read_results(lock_ops: Sequence[_LockOperation]) -> None:
+def _read_results(lock_ops: Sequence[_LockOperation], model: Model[Any] | None) -> None:
     completed = [each for each in lock_ops if each.operation.outcome is Kind.OK]
     has_fences = any(type(each.operation.result) is int and each.operation.result > 1 for each in completed)
     actions_with_result = {
@@ -70,8 +70,16 @@ def _read_results(lock_ops: Sequence[_LockOperation]) -> None:
         for each in completed
         if _means_success(each.operation.result) and not echoes_argument(each.operation)
     }
+    # If an action returns other numbers too, one that equals the name of the lock or the holder does so by chance.
+    actions_with_numbers = {
+        each.action for each in completed if type(each.operation.result) is int and not echoes_argument(each.operation)
+    }
     for lock_op in completed:
-        _read_result(lock_op, has_fences=has_fences)
+        result = lock_op.operation.result
+        is_number = type(result) is int and lock_op.action in actions_with_numbers
+        is_token = isinstance(model, FencedMutex) and lock_op.action == "acquire" and same(result, 1)
+        is_echo = echoes_argument(lock_op.operation) and not is_number
+        _read_result(lock_op, has_fences=has_fences or is_token, is_echo=is_echo)
         if lock_op.operation.result is None and lock_op.action in actions_with_result:
             raise Unclear(
                 f"{lock_op.operation} has no result, unlike others; if it did not succeed, record it as a fail"
@@ -233,7 +241,7 @@ def _means_success(recorded: Value | Missing) -> bool:
     )
 
 
-def _read_result(lock_op: _LockOperation, *, has_fences: bool) -> None:
+def _read_result(lock_op: _LockOperation, *, has_fences: bool, is_echo: bool) -> None:
     """Normalize the result. 0 and 1 mean failure and success unless the history has higher tokens."""
     recorded = lock_op.operation.result
     if isinstance(recorded, Map):
@@ -245,11 +253,7 @@ def _read_result(lock_op: _LockOperation, *, has_fences: bool) -> None:
         fence, succeeded = field(recorded, _FENCE), field(recorded, _SUCCESS)
         recorded = True if isinstance(succeeded, Missing) else succeeded
         recorded = fence if lock_op.action == "acquire" and type(fence) is int and recorded is True else recorded
-    if (
-        recorded is None
-        or echoes_argument(lock_op.operation)
-        or (isinstance(recorded, str) and _means_success(recorded))
-    ):
+    if recorded is None or is_echo or (isinstance(recorded, str) and _means_success(recorded)):
         recorded = True
     if not (isinstance(recorded, bool) or (type(recorded) is int and lock_op.action == "acquire")):
         raise Unclear(f"it is unclear whether {lock_op.operation} succeeded; record true, false or a fencing token")

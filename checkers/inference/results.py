@@ -120,18 +120,21 @@ def interpret_acknowledgements(view: OperationView, model: Model[Any]) -> None:
 
 def interpret_success(view: OperationView, action: str) -> None:
     """Interpret the results of an update that may be refused: booleans stay, and the others are acknowledgements."""
-    selected = view.has_action(action) & view.has_value(view.result) & (view.result != view.argument)
-    selected &= ~view.has_type(view.result, bool)
+    answered = view.has_action(action) & view.has_value(view.result) & ~view.has_type(view.result, bool)
+    echoes = answered & ((view.result == view.argument) | (view.result == view.raw_argument))
+    numbers = answered & view.has_type(view.result, int)
+    if (numbers & ~echoes).any():  # then the 0 of remove(0) is a count like the others
+        echoes &= ~numbers
+    selected = answered & ~echoes
     results = view.distinct(view.result[selected])
     flags = {code: flag for code, each in results.items() if (flag := _took_effect(each)) is not None}
     flags |= {code: True for code, each in results.items() if is_success_status(each) or same(each, 1)}
     flags |= {code: False for code, each in results.items() if same(each, 0) and True in flags.values()}
-    echoes = selected & (view.result == view.raw_argument)
-    rows = selected & ~echoes & view.among(view.result, flags)
-    view.apply(ignored("result", "it repeats the request"), echoes, result=MISSING)
+    rows = selected & view.among(view.result, flags)
+    view.apply(ignored("result", "it repeats the request"), echoes & (view.result != view.argument), result=MISSING)
     replace_by_flags(view, rows, flags)
     decision = unchecked("result", "it is neither success nor failure", "record true or false", is_ambiguous=True)
-    view.apply(decision, selected & ~echoes & ~rows, result=MISSING)
+    view.apply(decision, selected & ~rows, result=MISSING)
 
 
 def interpret_cas(view: OperationView) -> None:
@@ -147,6 +150,10 @@ def interpret_cas(view: OperationView) -> None:
     if (unclear := explicit & ~view.among(view.result, flags)).any():
         raise Unclear(f"it is unclear whether {view.example(unclear)} took effect; record true or false")
     replace_by_flags(view, explicit, flags)
+    if any(each is True for each in view.distinct_results(*CAS_ACTIONS)):
+        reason = "others report success, so null may mean that the value did not match"
+        nulls = implicit & view.has_type(view.result, type(None))
+        view.apply(unchecked("result", reason, "record true or false", is_ambiguous=True), nulls)
     decision = interpreted("result", "an ok without a result of its own is treated as true", "record true or false")
     view.apply(decision, implicit, result=view.column_of(implicit, [True]))
 

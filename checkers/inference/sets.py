@@ -9,6 +9,7 @@ import numpy as np
 from ...histories.event import MISSING, Kind
 from ...histories.values import identity
 from ...specs.objects.element_set import ElementSet
+from .constant_results import adds_only_new_elements
 from .decisions import checked, ignored, unchecked
 from .results import replace_by_flags, set_aside_results
 from .stored import initial_values
@@ -28,6 +29,16 @@ def reports_changes(view: OperationView, action: str) -> bool:
     return any(each is False for each in results) and all(isinstance(each, bool | None) for each in results)
 
 
+def _returns_redis_counts(view: OperationView, model: ElementSet | None, action: str) -> bool:
+    """Return whether the action is SADD or SREM of one element, and returns counts that could be wrong."""
+    rows = view.has_action(action) & view.is_ok
+    if view.results(action) != {int} or not view.had_action("SADD", "SREM")[rows].all():
+        return False
+    if tuple in view.arguments(action) or (view.result[rows] == view.raw_argument[rows]).all():
+        return False
+    return {*view.distinct_results(action)} <= {0, 1} and not adds_only_new_elements(view, model)
+
+
 def counts_to_booleans(view: OperationView, action: str) -> None:
     """Turn the results 0 and 1 into false and true."""
     selected = view.has_action(action) & view.has_type(view.result, int)
@@ -39,7 +50,11 @@ def interpret_set_results(view: OperationView, model: ElementSet | None) -> bool
     """Interpret the results of a set that is checked for linearizability. Return whether updates report changes."""
     counts_to_booleans(view, "contains")
     is_declared = model is not None and model.reports_changes
-    reporting = [action for action in ("add", "remove") if is_declared or reports_changes(view, action)]
+    reporting = [
+        action
+        for action in ("add", "remove")
+        if is_declared or reports_changes(view, action) or _returns_redis_counts(view, model, action)
+    ]
     for action in ("add", "remove"):
         if action in reporting or (reporting and model is None and view.results(action) == {bool}):
             counts_to_booleans(view, action)

@@ -72,8 +72,7 @@ def _returns_lengths(view: OperationView) -> bool:
     is_text = view.arguments("append") == {str} and view.results("get") <= NOTHING | {str}
     if not is_text or view.results("append") != {int} or not view.arguments("put") <= {str}:
         return False
-    results = view.distinct_results("append")
-    return len(results) > 1 or (_is_redis_append(view) and results not in ([0], [1], [200]))
+    return len(view.distinct_results("append")) > 1 or _is_redis_append(view)
 
 
 def _is_redis_append(view: OperationView) -> bool:
@@ -84,13 +83,13 @@ def _alternative(view: OperationView, model: Model[Any] | None, replies: Replies
     """Return the reading in which the results promise less, if that is plausible."""
     decisions: dict[str, Decision] = {}
     if replies.delete is not None:
-        varies = len(view.distinct_results("delete")) > 1
-        is_count = not isinstance(replies.delete[0], bool)
-        if not varies or (model is None and not is_count):
+        may_be_refusals = model is None and isinstance(replies.delete[0], bool)
+        if may_be_refusals or replies.is_partial:
             reason = "if it says whether the key existed, the history is refuted, but it may only report success"
-            remedy = "record a delete that did not take effect as a fail" + ("" if model else ", or pass --model kv")
+            remedy = "record a delete that did not take effect as a fail" + ", or pass --model kv" * may_be_refusals
             decisions["delete"], replies = unchecked("result", reason, remedy), replies._replace(is_exact=False)
-    is_length_doubtful = replies.has_lengths and not _is_redis_append(view)
+    may_be_status = view.distinct_results("append") in ([0], [1], [200])
+    is_length_doubtful = replies.has_lengths and (may_be_status or not _is_redis_append(view))
     if is_length_doubtful:
         reason = "if it is the new length, the history is refuted, but it may be another number"
         decisions["append"], replies = unchecked("result", reason, OWN_MODEL), replies._replace(has_lengths=False)

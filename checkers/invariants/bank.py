@@ -110,7 +110,7 @@ class Bank(Invariant):
             reason = "fewer than two reads return all accounts, so no totals can be compared"
             if first is not None:
                 advice = Advice("pass the initial balances with --initial", "initial")
-        coverage = [_partial_reads(partial, history)] if partial else []
+        coverage = [_partial_reads(partial, history, has_accounts=declared is not None)] if partial else []
         return ScanResult(
             checked=checked, undecided_reason=reason, evidence=evidence, notes=notes, coverage=coverage, advice=advice
         )
@@ -198,8 +198,9 @@ class Bank(Invariant):
         return self.total
 
 
-def _partial_reads(reads: Sequence[Operation], history: History) -> CoverageEntry:
+def _partial_reads(reads: Sequence[Operation], history: History, *, has_accounts: bool) -> CoverageEntry:
     """Return the entry for the reads that lack accounts and have another total. They may be partial, or show a loss."""
+    remedy = "record every account in each read" if has_accounts else "pass the initial balances with --initial"
     return CoverageEntry(
         kind="operation",
         name="partial-reads",
@@ -207,7 +208,7 @@ def _partial_reads(reads: Sequence[Operation], history: History) -> CoverageEntr
         reason="these reads lack some accounts, and their total differs from that of the others",
         count=len(reads),
         line=history.lines[reads[0].invocation] if history.lines else None,
-        remedy="to check them, pass the initial balances with --initial",
+        remedy=f"to check them, {remedy}",
     )
 
 

@@ -8,7 +8,7 @@ from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
 from typing import ClassVar, NamedTuple
 
-from ...histories.event import MISSING, Kind, Operation
+from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ...specs.objects.grow_only_map import entry
@@ -55,7 +55,9 @@ def _step(operation: Operation) -> _Step:
     result = operation.result
     if operation.action == "get":
         result = () if result is None else ((operation.argument, result),)  # type: ignore[assignment]
-    returned = {identity(item): item for item in result} if isinstance(result, tuple) else {}
+    if not isinstance(result, tuple):  # null is an empty list, but an error message is an entry that nobody created
+        result = () if isinstance(result, Missing | None) else (result,)
+    returned = {identity(item): item for item in result}
     return _Step(operation, None, operation.argument, returned)
 
 

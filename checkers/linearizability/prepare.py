@@ -30,8 +30,8 @@ from ...specs.model import (
     implies_acknowledgement,
     is_by_process,
     is_pure,
+    literal_types,
     model_name,
-    returns_flag,
     shard_of,
     sums_of,
 )
@@ -219,8 +219,8 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
     for code, name in enumerate(columns.actions):
         if name in acks:
             rows = is_implicit_ack & (action == code)
-            if returns_flag(model, name):
-                rows &= np.array([not isinstance(value, bool) for value in values])[result]
+            if literal := literal_types(model, name):
+                rows &= np.array([not isinstance(value, literal) for value in values])[result]
             result[rows] = index_of(acks[name], values)
     is_interrupted, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), is_by_process(model)
     process = columns.process[pairing.invocation] if by_process else np.zeros(len(kind), dtype=np.int8)

@@ -33,6 +33,8 @@ def _random_call(bits: int, key: Value, _number: int, _state: Any) -> Call:
 class ElementSet(BuiltinModel):
     """One set per key: `add`, `remove` and `contains` take one element, and `read` returns all elements in any order.
 
+    A read may return null for an empty set.
+
     Args:
         initial: The initial elements. Default: from the history's header, or none.
         reports_changes: Whether `add` and `remove` return whether they changed the set. If not, their results are ignored.
@@ -102,6 +104,8 @@ class ElementSet(BuiltinModel):
 
     def accepts(self, state: Elements, call: Call, result: Value | Missing) -> Iterator[Elements]:
         if call.action == "read":
+            if not isinstance(result, tuple | Missing | None):
+                return
             returned = result if isinstance(result, tuple) else ()
             elements = frozenset(map(to_json, returned))
             if isinstance(result, Missing) or (elements == state and len(elements) == len(returned)):
@@ -148,6 +152,8 @@ class ElementSet(BuiltinModel):
             )
         elif call.action == "contains" and result is not MISSING:
             yield Touch(element, register_value(element, result)) if isinstance(result, bool) else IMPOSSIBLE_TOUCH
+        elif not isinstance(result, tuple | Missing | None):
+            yield IMPOSSIBLE_TOUCH
         elif not isinstance(result, Missing):
             returned = dict.fromkeys(map(to_json, self.shows(call, result)), True)
             if len(returned) < len(self.shows(call, result)):

@@ -11,7 +11,7 @@ from upheld.checkers.verdict import verdict_name
 from upheld.histories.values import same
 
 REWRITTEN = [
-    '0 SET ["x",1] -> OK; 1 GET x -> 1; 1 DEL x -> true; 1 GET x -> nil',
+    '0 SET ["x",1] -> OK; 1 GET x -> 1; 1 DEL x -> OK; 1 GET x -> nil',
     '0 put {"type":"put","key":"x","value":3,"msg_id":1} -> {"type":"put_ok"}; 1 get {"key":"x"} -> {"value":3,"rev":2}',
     '0 write {"value":5} -> true; 0 write {"value":6}; 1 read {} -> 5; 1 read [] -> {"error":"not found"}',
     "0 write [5] -> [5]; 1 read 5 -> 5; 0 write [6] -> 5",
@@ -156,11 +156,12 @@ def test_a_violation_that_does_not_rest_on_an_unchecked_result_is_refuted():
     [
         pytest.param("1 0", None, "upheld", id="correct counts"),
         pytest.param("true false", None, "upheld", id="correct booleans"),
-        pytest.param("true true", None, "upheld", id="acknowledgements"),
+        pytest.param("OK OK", None, "upheld", id="acknowledgements"),
         pytest.param("0 1", None, "refuted", id="wrong counts"),
         pytest.param("false true", "kv", "refuted", id="wrong booleans"),
         pytest.param("false true", None, "undecided", id="the first delete may have been refused"),
         pytest.param("1 1", None, "undecided", id="1 may be an acknowledgement"),
+        pytest.param("true true", None, "undecided", id="true may be an acknowledgement"),
     ],
 )
 def test_the_result_of_a_delete_is_checked(results, model, expected):

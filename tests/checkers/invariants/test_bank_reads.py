@@ -2,7 +2,9 @@
 
 import pytest
 
-from upheld import Refuted, Undecided, Upheld, check_linearizability, parse
+from upheld import MISSING, Header, History, Refuted, Undecided, Upheld, check_linearizability, parse
+from upheld.checkers.invariants import Bank
+from upheld.histories.values import Map
 
 
 def history(*reads):
@@ -28,6 +30,13 @@ def test_reads_that_lack_accounts(reads, expected):
     verdict = check_linearizability(history(*reads))
     assert isinstance(verdict, expected)
     assert [entry.name for entry in verdict.coverage.unchecked] == ["partial-reads"] * (expected is Undecided)
+
+
+@pytest.mark.parametrize("initial", [MISSING, Map({"a": 10, "b": 0})])
+def test_partial_reads_ask_for_the_initial_balances_only_if_they_are_unknown(initial):
+    verdict = Bank().check(History(history(FULL, FULL, '{"b":3}').columns, header=Header(initial=initial)))
+    (entry,) = verdict.coverage.unchecked
+    assert ("--initial" in entry.remedy) == (initial is MISSING)
 
 
 def test_the_bank_model_asks_for_the_initial_balances():

@@ -1,0 +1,101 @@
+"""A result that is set aside, and that refutes the history in a usual reading, makes the verdict undecided."""
+
+import pytest
+from shorthand import history
+
+from upheld import Refuted, Undecided, Upheld, check_consistency, check_linearizability
+from upheld.checkers.inference import readings
+from upheld.checkers.invariants import GrowOnly
+
+PUT = '0 put x: "a" -> x: null;'
+ADDED_TWICE = '0 add a -> true; 1 add a -> true; 1 read -> ["a"]'
+
+
+@pytest.mark.parametrize(
+    ("text", "model", "name"),
+    [
+        pytest.param(ADDED_TWICE, None, "add", id="guessed grow-only set"),
+        pytest.param("0 insert a -> 1; 1 insert a -> 1; 1 has a -> 1", None, "insert", id="guessed set"),
+        pytest.param("0 add a -> 0; 1 contains a -> true", "set", "add", id="a first add returns 0"),
+        pytest.param("0 add a -> ; 0 remove a -> 1; 1 remove a -> 1; 1 read -> []", "set", "remove", id="removes"),
+        pytest.param(f"{PUT} 0 delete x: -> x: 0; 1 get x: -> x: null", None, "delete", id="a delete finds nothing"),
+        pytest.param(f"{PUT} 0 DEL y: -> y: true; 1 EXISTS x: -> x: 1", None, "DEL", id="store with exists"),
+        pytest.param("0 incr -> 1; 1 incr -> 1; 1 get -> 2", None, "incr", id="new sums"),
+        pytest.param("0 incr -> 0; 1 incr -> 0; 1 get -> 2", None, "incr", id="previous sums"),
+        pytest.param(
+            '0 APPEND x: "a" -> x: 1; 0 APPEND x: "b" -> x: 1; 1 GET x: -> x: "ab"', None, "APPEND", id="text"
+        ),
+        pytest.param("0 cas [null,1] -> true; 0 cas [1,2] -> null; 1 read -> 1", None, "cas", id="null beside true"),
+    ],
+)
+def test_the_verdict_names_the_result_and_the_option_that_settles_it(text, model, name):
+    verdict = check_linearizability(history(text), model)
+    assert isinstance(verdict, Undecided)
+    assert f"--accept {name}.result" in verdict.reason
+    settled = check_linearizability(history(text), model, accept=[f"{name}.result"])
+    assert isinstance(settled, Refuted if name == "cas" else Upheld)
+
+
+@pytest.mark.parametrize(
+    ("text", "model", "expected"),
+    [
+        pytest.param('0 add a -> true; 1 add b -> true; 1 read -> ["a","b"]', None, Upheld, id="distinct adds"),
+        pytest.param(
+            "0 add a -> true; 0 remove a -> true; 1 add a -> true; 1 has a -> 1", None, Upheld, id="added anew"
+        ),
+        pytest.param("0 add 1 -> 1; 1 add 1 -> 1; 1 read -> [1]", "set", Upheld, id="echoes"),
+        pytest.param('0 add a -> OK; 1 add a -> OK; 1 read -> ["a"]', "set", Upheld, id="words"),
+        pytest.param(ADDED_TWICE, "set-full", Upheld, id="replicas may each add an element"),
+        pytest.param("0 incr a -> 1; 1 incr b -> 1; 1 get a -> 1", None, Upheld, id="first increments"),
+        pytest.param("0 INCR -> 1; 0 DECR -> 0; 0 INCR -> 1", None, Upheld, id="sums of 0 and 1"),
+        pytest.param("0 incr -> 1; 1 incr -> 1; 1 get -> 1", None, Refuted, id="lost in both readings"),
+        pytest.param("0 SADD a -> 1; 1 SADD a -> 1; 1 SISMEMBER a -> 1", None, Refuted, id="Redis adds twice"),
+        pytest.param(f"{PUT} 0 DEL x: -> x: 1; 1 DEL x: -> x: 1", None, Refuted, id="Redis deletes twice"),
+        pytest.param(f"{PUT} 0 DEL x: -> x: 0; 1 GET x: -> x: null", None, Refuted, id="Redis misses a key"),
+        pytest.param("0 add 0 -> ; 0 remove 1 -> 0; 0 remove 0 -> 1; 0 remove 0 -> 0", "multiset", Upheld, id="0 of 0"),
+        pytest.param("0 acquire 0 -> 1; 1 acquire 0 -> 0", "mutex", Upheld, id="lock 0 is refused"),
+        pytest.param(
+            '0 lock {"client":1} -> 5; 0 unlock -> true; 1 lock {"client":2} -> 2',
+            None,
+            Refuted,
+            id="token of client 2",
+        ),
+        pytest.param("0 lock 2 -> 5; 0 unlock 2 -> true; 1 lock 2 -> 2", None, Refuted, id="token of lock 2"),
+        pytest.param("0 read -> null; 0 add 1 -> ; 0 read -> [1]", "set", Upheld, id="null is an empty set"),
+        pytest.param("0 read -> unavailable; 0 add 1 -> ; 0 read -> [1]", "set", Refuted, id="an error is not"),
+    ],
+)
+def test_verdict(text, model, expected):
+    verdict = check_linearizability(history(text), model)
+    assert isinstance(verdict, expected), str(verdict)
+    assert not verdict.coverage.unchecked
+
+
+def test_an_acknowledgement_is_no_evidence():
+    assert check_linearizability(history("0 read -> []; 0 add a -> true; 0 remove a -> true"), "set").is_vacuous
+
+
+def test_reports_start_from_the_initial_state():
+    removed = "0 remove a -> true; 1 contains a -> false"
+    assert isinstance(check_linearizability(history(removed), "set"), Undecided)
+    assert isinstance(check_linearizability(history(removed, initial=("a",)), "set"), Upheld)
+    deleted = history("0 delete x: -> x: true; 1 get x: -> x: null")
+    assert isinstance(check_linearizability(deleted, "kv"), Undecided)
+    assert not check_linearizability(deleted, "kv", outside="start").coverage.unchecked
+    added = history('0 add a -> true; 1 read -> ["a"]', initial=("a",))
+    assert isinstance(check_linearizability(added, "set"), Undecided)
+
+
+def test_convergence_allows_each_replica_to_report_the_same_change():
+    assert not check_consistency(history(ADDED_TWICE), "eventual").coverage.unchecked
+
+
+def test_reports_that_a_short_search_does_not_decide_are_unchecked(monkeypatch):
+    monkeypatch.setattr(readings, "quick_step_limit", lambda _: 1)
+    monkeypatch.setattr(readings, "STRONGER_STEPS_MAX", 1)
+    verdict = check_linearizability(history("0 RPUSH a -> 1; 0 LPOP -> a; 0 RPUSH b -> 1; 0 LPOP -> b"))
+    assert "a short search does not decide" in verdict.reason
+
+
+def test_an_error_is_not_an_empty_grow_only_map():
+    assert isinstance(GrowOnly().check(history("0 list -> unavailable")), Refuted)
