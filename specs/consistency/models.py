@@ -353,7 +353,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.read-committed.monotonic",
-        description="once a transaction has read from another, that one's writes stay visible to it, unless the read locked or followed an own append",
+        description="once a transaction has read from another, that one's writes stay visible to it, unless the read locked or followed an own append; no transaction depends on a later one of its session",
         implies=("isolation.read-committed",),
         refuted_by=("non-monotonic-read", "G0-session", "G1c-session"),
         cost=POLYNOMIAL,
@@ -376,7 +376,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.read-atomic",
-        description="a transaction sees all or none of another transaction's writes",
+        description="a transaction sees all or none of another's writes, and all of its own session's earlier ones",
         axioms=("external-reads",),
         implies=("isolation.read-committed.monotonic", "isolation.monotonic-atomic-view"),
         refuted_by=("fractured-read", "non-repeatable-read"),
@@ -417,7 +417,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.prefix",
-        description="a transaction sees a prefix of one order of all transactions",
+        description="a transaction sees a prefix of one order of all transactions, with its own session's earlier ones",
         axioms=("prefix",),
         implies=("isolation.causal",),
         refuted_by=("long-fork",),
@@ -464,7 +464,7 @@ ISOLATION: Final = (
     ),
     _isolation(
         id="isolation.serializable",
-        description="there is one order of all transactions",
+        description="there is one order of all transactions, which need not respect session order",
         axioms=("single-order",),
         implies=("isolation.snapshot", "isolation.repeatable-read", "isolation.update-serializable"),
         refuted_by=("G2-item", "G2", "no-version-order"),
