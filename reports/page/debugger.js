@@ -9,7 +9,6 @@ class Debugger extends Picture {
   constructor(model, place, record) {
     super(model, place);
     this.record = record;
-    this.place = place;
     annotateSteps(record);
     this.idle = new Set(record.idle);
     this.cluster = new ClusterState(record);
@@ -43,7 +42,6 @@ class Debugger extends Picture {
     Object.assign(this.slider, { min: 0, max: this.events.length - 1 });
     this.scroller.setAttribute("aria-label", "Diagram of the run. Use the arrow keys to step through it; the panels below describe each step.");
     this.place.classList.add("debugger");
-    addEventListener("keydown", (event) => this.place.offsetParent && this.press(event));
   }
 
   get current() {
@@ -56,9 +54,7 @@ class Debugger extends Picture {
 
   // --- moving
 
-  // Handles a key anywhere in the case, except where it would scroll text sideways or scroll the page.
   press(event) {
-    if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey || event.target.closest?.("pre, .account")) return;
     const { node } = this.current;
     const isWanted = (step) => !event.shiftKey || step.node === node;
     const act = {
@@ -138,16 +134,18 @@ class Debugger extends Picture {
     this.reveal();
   }
 
-  // At first, the diagram shows what precedes the current step.
-  begin() {
-    this.scroller.scrollLeft = this.sheet.x(this.current.position) - this.width * 0.75;
+  // A step is shown together with the labels of its notes.
+  spanOf(now) {
+    const notes = this.items.filter(({ kind, begin }) => kind === "note" && begin === now.step);
+    const spans = [now.item, ...notes].map((item) => super.spanOf({ ...now, item }));
+    return [Math.min(...spans.map(([left]) => left)), Math.max(...spans.map(([, right]) => right))];
   }
 
   dim() {
     super.dim();
     const { position, number } = this.current;
     const next = this.events[this.at + 1]?.step ?? Infinity;
-    for (const [item, element] of this.drawn ?? []) {
+    for (const [item, element] of this.drawn) {
       element.classList.toggle("later", item.begin >= next);
       if (item.kind === "message") element.classList.toggle("now", item.end === position || item.sent === number);
     }
@@ -250,11 +248,4 @@ function annotateSteps({ steps, keySteps }) {
       if (number > call.number) steps[number - 1].waiting.push({ call, effect });
     }
   }
-}
-
-// Scrolls a panel, but not the page, so that one of its elements is in view.
-function scrollInside(panel, element) {
-  if (!element) return;
-  const [outer, inner] = [panel.getBoundingClientRect(), element.getBoundingClientRect()];
-  if (inner.top < outer.top || inner.bottom > outer.bottom) panel.scrollTop += inner.top - outer.top - outer.height / 2;
 }

@@ -15,10 +15,10 @@ from ...harness.services.observer import PropertyResult
 from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.event import RETRIES, Kind
 from ...histories.steps import StepRecord
-from ...histories.trace import PROPERTY, Note
+from ...histories.trace import OUTPUT, PROPERTY, Note, Trace
 from ...histories.values import Value, thaw, to_json
 from ..faults import faults_in
-from ..inputs import ReportInput
+from ..inputs import ReportInput, cited_notes
 from ..services.traffic import readable_trace
 from ..step_terms import is_adapter_call
 from ..transactions import format_micro_operation, has_only_transactions, micro_operations
@@ -50,11 +50,33 @@ class _Drawing:
         self.report_input, self.history = report_input, report_input.history
         self.record = report_input.steps or StepRecord()
         addresses = (step.node for step in self.record.steps if step.node)
-        self.lanes = Lanes(self.history, report_input.trace, is_live=report_input.is_live, others=addresses)
+        printed = (each for each in report_input.account if each.kind == "output" and each.is_marked)
+        self.cited_lines = [Note(each.time_ns, each.machine, OUTPUT, (each.text,)) for each in printed]
+        self.cited = {_identity(note): note for note in (*report_input.facts, *self.cited_lines)}
+        self.cited_times = {note.time for note in self.cited.values()}
         trace = readable_trace(report_input.trace) if report_input.account else report_input.trace
+        if not self.record.steps:  # they refer to notes by their position
+            trace = self._add_cited_notes(trace)
+        self.lanes = Lanes(self.history, trace, is_live=report_input.is_live, others=addresses)
         self.recorded = RecordedSteps(self.history, trace, self.record) if self.record.steps else None
         self.steps = self.recorded or PageSteps(self.history, trace)
+        self.notes = [(step, note) for step, note in self.steps.notes if self._is_drawn(note)]
         self.texts = Table()
+
+    def _is_cited(self, note: Note) -> bool:
+        return note.time in self.cited_times and _identity(note) in self.cited
+
+    def _is_drawn(self, note: Note) -> bool:
+        is_plumbing = note.is_transport or (self.recorded is not None and is_adapter_call(note))
+        return not is_plumbing or self._is_cited(note)
+
+    def _add_cited_notes(self, trace: Trace) -> Trace:
+        """Return the trace with the cited notes that it lacks: printed lines, or notes that only the verdict has."""
+        present = {_identity(note) for note in trace if note.time in self.cited_times}
+        missing = [note for identity, note in self.cited.items() if identity not in present]
+        if not missing:
+            return trace
+        return Trace(sorted([*trace, *missing], key=lambda note: note.time), nodes=trace.nodes)
 
     def to_json(self) -> dict[str, Any]:
         times, index = self.steps.times, self.steps.index
@@ -66,11 +88,12 @@ class _Drawing:
             "steps": len(index),
             "times": None if times is None else _delta_encode(times),
             # The unit is that of the rest of the case. Only the explanations of simulated nodes have milliseconds.
-            "inSeconds": report_input.plan is None or report_input.is_service or report_input.is_live,
+            "inSeconds": report_input.origin is None or report_input.is_service or report_input.is_live,
             "events": None if is_plain else index.tolist(),
             "operations": self._operations(),
             "messages": self._recorded_messages(self.recorded) if self.recorded else self._messages(),
             "notes": self._notes(),
+            "violation": self._violation(),
             "faults": self._faults(),
             "phases": [
                 [visible(PHASE_LABELS.get(event.action, event.action)), self._step(event.index)]
@@ -186,17 +209,47 @@ class _Drawing:
 
     def _notes(self) -> list[list[int]]:
         """Return, for each node note: step, lane, kind, text and whether the anomaly refers to it."""
-        facts = set(map(_identity, self.report_input.facts))
         return [
-            [
-                step,
-                self.lanes.of(note.node),
-                *map(self.texts.code, _label_and_text(note)),
-                int(_identity(note) in facts),
-            ]
-            for step, note in self.steps.notes
-            if not note.is_transport and not (self.recorded and is_adapter_call(note))
+            [step, self.lanes.of(note.node), *map(self.texts.code, _label_and_text(note)), int(self._is_cited(note))]
+            for step, note in self.notes
         ]
+
+    def _violation(self) -> tuple[str, int] | None:
+        """Return the item at which the first anomaly shows: "operations" or "notes", and its position among them.
+
+        That is the operation that no order explains, or else the last one of the cycle, or else the last cited item.
+        If the anomaly cites nothing, it is "end", for the end of the history. Without an anomaly, it is None.
+        """
+        verdicts = sorted(self.report_input.claim_verdicts, key=lambda verdict: verdict["verdict"] != "refuted")
+        anomaly = next((verdict["anomaly"] for verdict in verdicts if verdict["anomaly"]), None)
+        if anomaly is None:
+            return None
+        notes = cited_notes(anomaly)
+        # A property fails after the run, so the calls and lines that it is about say more than its result.
+        results = [note for note in notes if note.kind == PROPERTY]
+        evidence = [note for note in notes if note.kind != PROPERTY] + (self.cited_lines if results else [])
+        in_graph = [end for edge in anomaly.get("graph", []) for end in edge[:2] if isinstance(end, int)]
+        return (
+            self._find_last(anomaly.get("order", [])[-1:], ())
+            or self._find_last(in_graph, ())
+            or self._find_last(anomaly["operations"], evidence)
+            or self._find_last((), results)
+            or ("end", 0)
+        )
+
+    def _find_last(self, invocations: Sequence[int], notes: Sequence[Note]) -> tuple[str, int] | None:
+        """Return the list and the position of whichever of these operations and cited notes ends last, if any."""
+        identities = set(map(_identity, notes))
+        candidates = [
+            (step, "notes", number)
+            for number, (step, note) in enumerate(self.notes)
+            if note.time in self.cited_times and _identity(note) in identities
+        ]
+        begins, ends = self.history.pairing.invocation, self.history.pairing.completion
+        for number in np.flatnonzero(np.isin(self.history.columns.index[begins], invocations)).tolist():
+            row = begins[number] if ends[number] == ABSENT else ends[number]
+            candidates.append((int(self.steps.of_row[row]), "operations", number))
+        return max(candidates)[1:] if candidates else None
 
     def _faults(self) -> list[list[Any]]:
         """Return, for each fault: name, start step, end step and affected lanes (empty for all)."""
@@ -237,6 +290,8 @@ def _label_and_text(note: Note) -> tuple[str, str]:
         facts: Any = note.facts
         result = PropertyResult(*facts)
         return result.name, f"{result.name}(run) → {result.describe() or 'holds'}"
+    if note.kind == OUTPUT:
+        return "output", f"prints {note.facts[0]}"
     return note.kind.removeprefix("upheld."), note.describe().removeprefix("upheld.")
 
 

@@ -4,6 +4,7 @@
 const GAP = 11;
 const LETTER = 6.6;
 const LABEL_MAX = 30;
+const CITED_LABEL_MAX = 60;
 const NAMED_MAX = 40;
 
 // Text width in columns: wide characters take two, combining marks none.
@@ -20,24 +21,46 @@ function shortened(text, most) {
   return `${left}${isOpen ? "\u2069" : ""}…`;
 }
 
-// In a shared lane, each process after the first is named.
-function textOf(operation) {
-  const { at, columns, isLater } = operation;
-  const who = isLater ? `${columns.processes[columns.process[at]]}: ` : "";
-  return `${who}${summaryOf(operation)}`;
+// The label of an operation, in at most `room` columns. A result gives way only if it needs over half of them.
+// A lane is named after one of its processes, so the operation of any other has its process in front.
+function textOf(operation, owners, room = Infinity) {
+  const { at, columns, lane } = operation;
+  const who = clientOf(operation) === owners.get(lane) ? "" : `${columns.processes[columns.process[at]]}: `;
+  const call = callOf(operation);
+  const result = summaryOf(operation).slice(call.length);
+  const start = shortened(`${who}${call}`, Math.max(Math.ceil(room / 2), room - lengthOf(result)));
+  return shortened(`${start}${result}`, room);
 }
+
+// The process after which each lane is named: the last one that the anomaly cites, or else the first one.
+function ownersOf(items) {
+  const owners = new Map();
+  for (const item of items) if (item.kind === "operation" && (item.marked || !owners.has(item.lane))) owners.set(item.lane, clientOf(item));
+  return owners;
+}
+
+// The columns for the label of a cited item, which must fit in a view of this width.
+const citedRoomOf = (width) => Math.min(CITED_LABEL_MAX, Math.floor((width - 50) / LETTER));
 
 // Notes that get a label. Simultaneous notes share one label, placed at the first.
 const isLabeled = (note) => note.marked || ["leads", "crash", "restart", "decided"].includes(note.type);
-const labelOf = (notes) => shortened(notes.map(({ type }) => type).join(", "), LABEL_MAX);
+
+// A cited note has its values in its label, which it shares only with the cited notes of the same step.
+function labelOf(notes, width) {
+  const cited = notes.filter(({ marked }) => marked);
+  if (cited.length) return shortened(cited.map(({ text }) => text).join(", "), citedRoomOf(width));
+  return shortened(notes.map(({ type }) => type).join(", "), LABEL_MAX);
+}
 
 function labelGroupsOf(model, items) {
   const labelGroups = new Map();
   const last = new Map();
-  for (const note of items) {
+  // A cited note comes first in its step, so that the label has its color.
+  for (const note of items.toSorted((one, other) => one.begin - other.begin || !!other.marked - !!one.marked)) {
     if (note.kind !== "note" || !isLabeled(note)) continue;
     const first = last.get(note.lane);
-    const isSame = first && model.times && model.times[first.begin] === model.times[note.begin];
+    const isSimultaneous = first && model.times && model.times[first.begin] === model.times[note.begin];
+    const isSame = isSimultaneous && (first.begin === note.begin || !(first.marked || note.marked));
     if (!isSame) last.set(note.lane, note);
     labelGroups.set(last.get(note.lane), [...(labelGroups.get(last.get(note.lane)) || []), note]);
   }
@@ -45,32 +68,38 @@ function labelGroupsOf(model, items) {
 }
 
 // The width that an item needs. Messages get space for their names only if there are few.
-function widthOf(item, isNamed) {
-  if (item.kind === "operation") return Math.min(LABEL_MAX, lengthOf(textOf(item))) * LETTER + 16;
+function widthOf(item, owners, width, isNamed) {
+  if (item.kind === "operation") return lengthOf(textOf(item, owners, item.marked ? citedRoomOf(width) : LABEL_MAX)) * LETTER + 16;
   if (item.kind === "message") return isNamed ? lengthOf(item.type) * LETTER + 24 : 16;
   return 0;
 }
 
 // The spans that need space: items until they end; pending operations and labels until the next one in their lane.
-function spansOf(items, labelGroups) {
+function spansOf({ items, labelGroups, owners }, width) {
   const isNamed = items.filter(({ kind }) => kind === "message").length <= NAMED_MAX;
   const spans = [];
   const open = new Map();
   for (const item of items) {
     const place = item.kind === "operation" ? item.lane : labelGroups.has(item) ? `notes of ${item.lane}` : null;
-    if (item.end > item.begin) spans.push([item.begin, item.end, widthOf(item, isNamed)]);
+    if (item.end > item.begin) spans.push([item.begin, item.end, widthOf(item, owners, width, isNamed)]);
     if (place === null) continue;
     const before = open.get(place);
     if (before) spans.push([before.begin, item.begin, before.room]);
-    const room = item.kind === "note" ? lengthOf(labelOf(labelGroups.get(item))) * LETTER + 12 : item.end < 0 ? widthOf(item) : 0;
+    const room = item.kind === "note" ? lengthOf(labelOf(labelGroups.get(item), width)) * LETTER + 12 : item.end < 0 ? widthOf(item, owners, width) : 0;
     open.set(place, { begin: item.begin, room });
   }
-  return { spans, rest: [...open.values()] };
+  const faults = items.filter(({ kind }) => kind === "fault").map(({ begin, text }) => ({ begin, room: lengthOf(text) * LETTER }));
+  return { spans, rest: [...open.values(), ...faults] };
 }
 
-// Groups steps with the same time, unless an operation both begins and ends in the group.
-function momentsOf(model, steps, items) {
+// Groups steps with the same time, unless an operation both begins and ends in the group, or a label would cover another.
+function momentsOf({ model, items, labelGroups }, steps) {
   const begins = new Map(items.filter(({ kind, end }) => kind === "operation" && end >= 0).map(({ begin, end }) => [end, begin]));
+  const labeled = new Map();
+  for (const { lane, begin } of labelGroups.keys()) {
+    if (labeled.has(lane)) begins.set(begin, labeled.get(lane));
+    labeled.set(lane, begin);
+  }
   const moments = [];
   for (const step of steps) {
     const last = moments.at(-1);
@@ -82,7 +111,8 @@ function momentsOf(model, steps, items) {
 }
 
 // Returns the horizontal position of each step in pixels, and the total width.
-function axisOf(model, items, labelGroups, { width, zoom, isToScale }) {
+function axisOf(sheet, { width, zoom, isToScale }) {
+  const { model, items } = sheet;
   const steps = [...new Set(items.flatMap(({ begin, end }) => (end > begin ? [begin, end] : [begin])))].sort((a, b) => a - b);
   const time = (step) => (model.times ? model.times[step] : step);
   if (isToScale) {
@@ -90,10 +120,10 @@ function axisOf(model, items, labelGroups, { width, zoom, isToScale }) {
     const per = (width * zoom - 60) / Math.max(1, last - first);
     return { x: new Map(steps.map((step) => [step, 12 + (time(step) - first) * per])), steps, width: width * zoom };
   }
-  const { spans, rest } = spansOf(items, labelGroups);
+  const { spans, rest } = spansOf(sheet, width);
   const ending = new Map();
   for (const span of spans) ending.set(span[1], [...(ending.get(span[1]) || []), span]);
-  const moments = momentsOf(model, steps, items);
+  const moments = momentsOf(sheet, steps);
   const pauses = moments.slice(1).map(([step], at) => time(step) - time(moments[at][0]));
   const usual = [...pauses].sort((a, b) => a - b)[Math.floor(pauses.length / 2)] || 1;
   const x = new Map();

@@ -10,7 +10,7 @@ const summed = (differences) => {
 // The operations, messages and notes of a history, each with its start and end step (-1 if it has no end).
 function modelOf(data) {
   const times = data.times && summed(data.times);
-  return {
+  const model = {
     lanes: data.lanes.map((name, at) => ({ name, isNode: at >= data.lanes.length - data.nodes })),
     times,
     inSeconds: data.inSeconds,
@@ -28,14 +28,24 @@ function modelOf(data) {
     faults: data.faults.map(([text, begin, end, lanes]) => ({ kind: "fault", text, begin, end, lanes })),
     phases: data.phases.map(([text, begin]) => ({ kind: "phase", text, begin, end: begin })),
   };
+  model.violation = data.violation && violationOf(model, ...data.violation);
+  return model;
+}
+
+const itemsOf = ({ operations, messages, notes, faults, phases }) => [...operations, ...messages, ...notes, ...faults, ...phases];
+const lastStepOf = ({ begin, end }) => Math.max(begin, end);
+
+// The item that `drawing.py` names. The end of a history is its last operation or note, if it has one.
+function violationOf(model, list, at) {
+  if (list !== "end") return model[list][at];
+  const items = [...model.operations, ...model.notes];
+  return (items.length ? items : itemsOf(model)).reduce((last, item) => (last && lastStepOf(last) > lastStepOf(item) ? last : item), null);
 }
 
 function operationsOf(columns) {
   const begins = summed(columns.begin);
   const marked = new Set(columns.marked);
   const places = new Map((columns.order || []).map((at, place) => [at, place + 1]));
-  const first = new Map();
-  columns.lane.forEach((lane, at) => first.has(lane) || first.set(lane, columns.process[at]));
   return begins.map((begin, at) => ({
     kind: "operation", at, columns, begin,
     end: columns.span[at] ? begin + columns.span[at] : -1,
@@ -44,15 +54,7 @@ function operationsOf(columns) {
     marked: marked.has(at),
     place: places.get(at) || 0,
     isStuck: places.size > 0 && places.get(at) === places.size,
-    isLater: !columns.clients && columns.process[at] !== first.get(columns.lane[at]),
   }));
-}
-
-// The operation that no order explains, or else the last one of the anomaly to end.
-function wrongResultOf({ operations }) {
-  const lastStep = ({ begin, end }) => Math.max(begin, end);
-  const marked = operations.filter((operation) => operation.marked).sort((one, other) => lastStep(one) - lastStep(other));
-  return marked.find(({ isStuck }) => isStuck) ?? marked.at(-1);
 }
 
 // `write("x",7)`, or for a transaction `T1 r("x") -> 7, w("y", 8)`
@@ -118,7 +120,7 @@ function detailsOf(model, item) {
 // Returns a one-line description of a step.
 function describeStep(model, { item, ends }) {
   const who = (lane) => (lane < 0 ? "unknown" : model.lanes[lane].name);
-  if (item.kind === "operation") return ends ? `${who(item.lane)}: ${callOf(item)} completes: ${resultOf(item)}` : `${who(item.lane)}: ${callOf(item)}`;
+  if (item.kind === "operation") return `${clientOf(item)}: ${callOf(item)}${ends ? ` completes: ${resultOf(item)}` : ""}`;
   if (item.kind === "message") {
     if (ends) return `${who(item.to)} receives ${item.type} from ${who(item.from)}`;
     return `${who(item.from)} sends ${item.type} to ${who(item.to)}${item.lost ? `; lost: ${item.lost}` : ""}`;

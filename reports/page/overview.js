@@ -12,49 +12,49 @@ class Overview {
     this.chart = new Chart(model);
     this.place = html("input", { type: "range", min: 0, "aria-label": "Position in the history", oninput: () => this.look(+this.place.value) });
     this.key = html("input", { type: "search", size: 10, oninput: () => this.filter() });
-    const wrong = wrongResultOf(model);
+    const { violation } = model;
     this.near = html("input", { type: "checkbox", onchange: () => this.filter() });
     this.status = html("output");
     const turn = (text, by) => html("button", { type: "button", onclick: () => this.look(+this.place.value + by) }, text);
     this.turns = html("div", { class: "zooms" }, turn("‹ earlier", -SHOWN), turn("later ›", SHOWN));
-    place.prepend(
-      html("h2", {}, "Overview"), this.chart.figure, this.place,
-      html("div", { class: "tools" }, this.turns,
-        html("label", {}, "Only key ", this.key), html("label", { hidden: !wrong }, this.near, " only near the anomaly"), this.status),
-      windowsOf(model, (step) => this.go(step)));
+    const near = html("label", { hidden: !violation }, this.near, " only near the anomaly");
+    place.prepend(html("div", { class: "tools range" }, this.turns, html("label", {}, "Only key ", this.key), near, this.status, this.place));
+    const section = html("section", { class: "overview" }, html("h2", {}, "Overview"), this.chart.figure, windowsOf(model, (step) => this.go(step)));
+    // A violation comes first.
+    place[violation ? "after" : "before"](section);
     this.chart.paper.addEventListener("click", (event) => this.go(this.stepAt(event)));
-    if (wrong) this.reveal(wrong);
+    if (violation) this.reveal(violation);
     else this.filter();
   }
 
-  filter() {
+  // Applies the filters, and shows the page with `kept`, which is the selected item unless another is given.
+  filter(kept = this.picture.events[this.picture.at]?.item) {
     const key = bare(this.key.value.trim());
     const { operations } = this.model;
     const same = key ? operations.filter((operation) => [key, JSON.stringify(key)].some((each) => usesKey(operation, each))) : operations;
-    const near = nearMarked(same);
+    const near = nearMarked(same, this.model.notes);
     this.near.disabled = !near.length; // a key without the anomaly shows all of its operations
     this.chosen = this.near.checked && near.length ? near : same;
     this.place.max = Math.max(0, this.chosen.length - 1);
     this.place.hidden = this.turns.hidden = this.chosen.length <= SHOWN;
-    this.look(0);
+    const at = kept?.kind === "operation" ? this.chosen.indexOf(kept) : kept ? positionOf(this.chosen, kept.begin) : -1;
+    this.look(at >= SHOWN ? at - SHOWN / 2 : 0, at >= 0 && kept.kind !== "fault" ? [kept] : []);
   }
 
   // Clears the filters and shows the operations from this step on.
   go(step) {
     this.key.value = "";
     this.near.checked = false;
-    this.filter();
-    const at = this.chosen.findIndex(({ begin }) => begin >= step);
-    this.look(at < 0 ? this.chosen.length - 1 : at);
+    this.filter(null);
+    this.look(positionOf(this.chosen, step));
+    this.picture.frame.scrollIntoView({ block: "nearest" });
   }
 
-  // Shows the page near the anomaly that has this operation.
-  reveal(operation) {
-    this.key.value = keyOf(operation);
-    this.near.checked = true;
-    this.filter();
-    const at = this.chosen.indexOf(operation);
-    if (at >= SHOWN) this.look(at - NEAR);
+  // Shows the page near the anomaly that has this operation or note.
+  reveal(item) {
+    this.key.value = item.kind === "operation" ? keyOf(item) : "";
+    this.near.checked = !!item.marked;
+    this.filter(item);
   }
 
   stepAt(event) {
@@ -65,8 +65,8 @@ class Overview {
     return times.findIndex((time) => time >= wanted);
   }
 
-  // Shows a page of operations starting at this one, with the faults that overlap them.
-  look(from) {
+  // Shows a page of operations starting at this one, with the faults that overlap them and the `kept` items.
+  look(from, kept = []) {
     const begin = Math.max(0, Math.min(from, this.chosen.length - 1));
     this.place.value = begin;
     const some = this.chosen.slice(begin, begin + SHOWN);
@@ -79,8 +79,8 @@ class Overview {
       .filter(({ begin, end }) => begin <= this.to && Math.max(begin, end) >= this.from)
       .map((fault) => ({ ...fault, begin: Math.max(fault.begin, this.from), end: Math.min(fault.end, this.to) }));
     const near = [...messages, ...notes, ...phases].filter(({ begin }) => begin >= this.from && begin <= this.to);
-    this.picture.scroller.parentElement.hidden = !some.length;
-    if (some.length) this.picture.show([...some, ...clipped, ...near]);
+    const cited = this.near.checked ? notes.filter(({ marked }) => marked) : [];
+    this.picture.show(some.length ? [...new Set([...some, ...clipped, ...near, ...cited, ...kept])] : []);
     this.chart.frame(this.from, this.to);
   }
 }
@@ -93,12 +93,20 @@ function usesKey(operation, key) {
   return bare(keyOf(operation)) === key || call.includes(`(${key})`) || call.includes(`(${key}, `);
 }
 
-// The marked operations, each with its neighbors.
-function nearMarked(operations) {
+// The position of the first operation from this step on, or else of the last one.
+function positionOf(operations, step) {
+  const at = operations.findIndex(({ begin }) => begin >= step);
+  return at < 0 ? operations.length - 1 : at;
+}
+
+// The marked operations and those at marked notes, each with its neighbors.
+function nearMarked(operations, notes) {
+  const centers = [
+    ...operations.keys().filter((at) => operations[at].marked),
+    ...notes.filter(({ marked }) => marked).map(({ begin }) => positionOf(operations, begin)),
+  ];
   const wanted = new Set();
-  operations.forEach(({ marked }, at) => {
-    if (marked) for (let near = at - NEAR; near <= at + NEAR; near += 1) wanted.add(near);
-  });
+  for (const at of centers) for (let near = at - NEAR; near <= at + NEAR; near += 1) wanted.add(near);
   return operations.filter((_, at) => wanted.has(at));
 }
 

@@ -1,7 +1,6 @@
 // The entry point: filters the claims, opens the case named in the URL, and draws its diagram on first use.
 
 const title = document.title;
-const LONG_MIN = 40; // so many operations do not fit on a screen, so the diagram opens at the wrong result
 
 function open(article) {
   if (article.dataset.drawn) return;
@@ -12,11 +11,10 @@ function open(article) {
   const picture = data.record ? new Debugger(model, place, data.record) : new Picture(model, place);
   const overview = !data.record && model.operations.length > WHOLE_MAX ? new Overview(model, place, picture) : null;
   if (!overview && !model.areTimesSteps && hasChart(model)) {
-    place[data.record ? "after" : "before"](html("section", {}, html("h2", {}, "Latency and rate"), new Chart(model).figure));
+    place[data.record || model.violation ? "after" : "before"](html("section", {}, html("h2", {}, "Latency and rate"), new Chart(model).figure));
   }
-  if (!overview && !data.record) picture.show([...model.operations, ...model.messages, ...model.notes, ...model.faults, ...model.phases]);
-  const wrong = wrongResultOf(model);
-  if (wrong && !data.record && model.operations.length >= LONG_MIN) picture.seekEnd(wrong);
+  if (!overview && !data.record) picture.show(itemsOf(model));
+  if (model.violation && !data.record) picture.seekEnd(model.violation);
   const show = (item) => {
     if (!picture.has(item)) overview.reveal(item);
     picture.seek(item);
@@ -31,6 +29,8 @@ function open(article) {
   article.querySelectorAll("figure.graph").forEach(drawGraph);
   article.querySelectorAll(".events").forEach(offerNodeFilter);
   article.querySelectorAll("pre").forEach(offerCopy);
+  article.querySelectorAll(".account, .turns, .windows").forEach(offerScrollCue);
+  if (model.violation || data.record) onceDisplayed(article, () => fitFirstScreen(article.querySelector(".explanation"), picture));
 }
 
 // Links each line that an explanation quotes to its item in the diagram.
@@ -185,6 +185,7 @@ class Finder {
   }
 }
 
+document.querySelectorAll(".systems > div").forEach(offerScrollCue);
 const form = document.querySelector(".filters");
 const finder = form && new Finder(form);
 addEventListener("hashchange", arrive);

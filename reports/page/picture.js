@@ -1,8 +1,13 @@
 // The diagram of a run: lanes from top to bottom, time from left to right, and a slider to step through it.
 
+const MARGIN = 12;
+
 class Picture {
   constructor(model, place) {
     this.model = model;
+    this.place = place;
+    this.events = [];
+    this.drawn = new Map();
     this.zoom = 1;
     this.isToScale = false;
     this.at = -1;
@@ -10,8 +15,9 @@ class Picture {
     this.paper = svg("svg", { class: "sheet", "aria-hidden": "true" });
     this.scroller = html("div", {
       class: "scroller", tabindex: 0, role: "region", "aria-label": "Diagram of the run. Use the arrow keys to step through it; the table below has the same content.",
-      onkeydown: (event) => this.press(event), onscroll: () => this.follow(),
+      onscroll: () => this.follow(),
     }, this.paper);
+    this.frame = html("div", { class: "frame" }, this.names, this.scroller);
     this.cursor = svg("path", { class: "cursor" });
     this.slider = html("input", { type: "range", min: -1, value: -1, "aria-label": "Step", oninput: () => this.select(+this.slider.value) });
     this.status = html("output", { class: "step" });
@@ -22,14 +28,13 @@ class Picture {
     const button = (text, name, act) => html("button", { type: "button", "aria-label": name, title: name, onclick: act }, text);
     this.onward = button("anomaly ›", "Go to the next step of the anomaly", () => this.next(({ item }) => item.marked));
     this.scale = html("button", { type: "button", "aria-pressed": "false", onclick: () => this.rescale() }, "to scale");
-    place.append(
-      html("div", { class: "tools" },
-        html("div", { class: "stepper" },
-          button("‹", "Step back", () => this.select(this.at - 1)), this.slider, button("›", "Step forward", () => this.select(this.at + 1))),
-        html("div", { class: "zooms" }, this.onward,
-          button("−", "Zoom out", () => this.enlarge(1 / 1.4)), button("+", "Zoom in", () => this.enlarge(1.4)), this.scale)),
-      html("div", { class: "frame" }, this.names, this.scroller),
-      this.legend, html("div", { class: "below" }, this.status, this.detail), this.steps, this.card);
+    this.tools = html("div", { class: "tools" },
+      html("div", { class: "stepper" },
+        button("‹", "Step back", () => this.select(this.at - 1)), this.slider, button("›", "Step forward", () => this.select(this.at + 1))),
+      html("div", { class: "zooms" }, this.onward,
+        button("−", "Zoom out", () => this.enlarge(1 / 1.4)), button("+", "Zoom in", () => this.enlarge(1.4)), this.scale));
+    place.append(this.tools, this.frame, html("div", { class: "below" }, this.status, this.detail), this.legend, this.steps, this.card);
+    addEventListener("keydown", (event) => place.offsetParent && isKeyFree(event) && this.press(event));
     this.paper.addEventListener("pointermove", (event) => this.hover(event));
     this.paper.addEventListener("pointerleave", () => (this.card.hidden = true));
     this.paper.addEventListener("click", (event) => this.choose(event));
@@ -40,33 +45,43 @@ class Picture {
     }).observe(this.scroller);
   }
 
-  // Shows these items, and resets the slider.
+  // Shows these items. The selected one stays selected if it is among them.
   show(items) {
-    this.items = [...items].sort((one, other) => one.begin - other.begin);
+    const now = this.events[this.at];
+    this.frame.hidden = items.every(({ kind }) => kind === "phase");
+    this.items = this.frame.hidden ? [] : items.toSorted((one, other) => one.begin - other.begin);
     this.events = this.items
       .flatMap((item) => [{ step: item.begin, item, ends: false }, ...(item.end > item.begin ? [{ step: item.end, item, ends: true }] : [])])
       .sort((one, other) => one.step - other.step);
-    this.at = -1;
+    this.at = this.events.findIndex(({ item, ends }) => item === now?.item && ends === now.ends);
     this.slider.max = this.events.length - 1;
-    this.slider.value = -1;
+    this.slider.value = this.at;
+    for (const control of this.tools.querySelectorAll("button, input")) control.disabled = this.frame.hidden;
     this.onward.hidden = !this.items.some(({ marked }) => marked);
     this.legend.replaceChildren(legend(this.items));
     this.sheet = null;
+    this.drawn = new Map();
     this.updateStatus();
     this.list();
     this.draw();
   }
 
-  // Draws once the element has a width, and scrolls to the anomaly the first time.
+  // Draws once the element has a width.
   draw() {
     this.width = this.scroller.clientWidth;
     if (!this.items?.length || !this.width) return;
     const isNew = !this.sheet;
     this.sheet = new Sheet(this.model, this.items, this);
+    const names = this.sheet.names();
+    const wide = Math.ceil(16 + LETTER * Math.max(0, ...names.map(({ textContent }) => lengthOf(textContent))));
+    if (this.names.getAttribute("width") !== `${wide}`) {
+      // The names take their width from the view, for which the sheet was laid out.
+      this.names.setAttribute("width", wide);
+      this.width = this.scroller.clientWidth;
+      this.sheet = new Sheet(this.model, this.items, this);
+    }
     this.drawn = this.sheet.shapes();
     for (const [item, shape] of this.drawn) shape.item = item;
-    const names = this.sheet.names();
-    const wide = 24 + LETTER * Math.max(...names.map(({ textContent }) => textContent.length));
     for (const [paper, width, shapes] of [[this.paper, this.sheet.width, [...this.sheet.lines(), ...this.drawn.values()]], [this.names, wide, names]]) {
       paper.setAttribute("width", width);
       paper.setAttribute("height", this.sheet.height);
@@ -80,13 +95,15 @@ class Picture {
     this.paper.prepend(this.cursor);
     this.paper.classList.toggle("many", this.items.length > DENSE_ITEMS_MIN);
     this.dim();
-    if (isNew) this.begin(this.events.filter(({ item }) => item.marked));
+    if (isNew) this.begin();
     this.follow();
   }
 
-  // Scrolls to the first step of the anomaly if its last step is out of view.
-  begin(marked) {
-    if (marked.length && this.sheet.x(marked.at(-1).step) > this.width) this.scroller.scrollLeft = this.sheet.x(marked[0].step) - 60;
+  // Scrolls so that the selected item is on the right, and what led to it is in view.
+  begin() {
+    const now = this.events[this.at];
+    this.scroller.scrollLeft = now ? this.spanOf(now)[1] + 3 * MARGIN - this.width : 0;
+    this.reveal();
   }
 
   follow() {
@@ -95,11 +112,16 @@ class Picture {
 
   // --- zooming and selection
 
+  // Zooms around the selected step, or else around the middle of the view.
   enlarge(factor) {
+    if (!this.sheet) return;
+    const now = this.events[this.at];
+    const offset = now && this.sheet.x(now.step) - this.scroller.scrollLeft;
     const middle = (this.scroller.scrollLeft + this.width / 2) / this.sheet.width;
     this.zoom = Math.min(40, Math.max(0.2, this.zoom * factor));
     this.draw();
-    this.scroller.scrollLeft = middle * this.sheet.width - this.width / 2;
+    this.scroller.scrollLeft = now ? this.sheet.x(now.step) - offset : middle * this.sheet.width - this.width / 2;
+    this.reveal();
   }
 
   rescale() {
@@ -109,13 +131,15 @@ class Picture {
     this.reveal();
   }
 
+  // The arrow keys work anywhere in the case. The others would scroll the page, so they need the focus.
   press(event) {
-    const act = {
-      ArrowRight: () => this.select(this.at + 1), ArrowLeft: () => this.select(this.at - 1),
+    const arrows = { ArrowRight: () => this.select(this.at + 1), ArrowLeft: () => this.select(this.at - 1) };
+    const others = {
       Home: () => this.select(0), End: () => this.select(this.events.length - 1),
       "+": () => this.enlarge(1.4), "-": () => this.enlarge(1 / 1.4), Escape: () => this.select(-1),
-    }[event.key];
-    if (!act || event.ctrlKey || event.metaKey || event.altKey) return;
+    };
+    const act = arrows[event.key] ?? (event.target === this.scroller && others[event.key]);
+    if (!act) return;
     event.preventDefault();
     act();
   }
@@ -168,19 +192,32 @@ class Picture {
   dim() {
     const now = this.events[this.at];
     this.cursor.setAttribute("d", now && this.sheet ? `M${this.sheet.x(now.step)} ${AXIS - 8}V${this.sheet.height}` : "");
-    for (const [item, element] of this.drawn || []) {
+    for (const [item, element] of this.drawn) {
       element.classList.toggle("later", !!now && item.begin > now.step);
       element.classList.toggle("now", !!now && item === now.item);
     }
   }
 
-  reveal(now = this.events[this.at]) {
+  // The horizontal range that shows a step: its item with the label, or as much of it near the step as fits.
+  spanOf({ step, item, ends }) {
+    const x = this.sheet.x(step);
+    const box = this.drawn.get(item)?.getBBox() ?? { x, width: 0 };
+    const room = this.width - 2 * MARGIN;
+    const isEnd = ends && item.kind !== "message";
+    const left = Math.max(box.x, isEnd ? x - room : x - room / 2);
+    return [left, Math.min(box.x + box.width, left + room)];
+  }
+
+  // Scrolls the diagram, but not the page, so that the selected item is in view.
+  reveal() {
+    const now = this.events[this.at];
     if (!now || !this.sheet) return;
-    const x = this.sheet.x(now.step);
+    const [left, right] = this.spanOf(now);
     const { scrollLeft } = this.scroller;
-    // An item lies to the left of its end.
-    const isHidden = x < scrollLeft + 40 || x > scrollLeft + this.width - (now.ends ? 20 : 80);
-    if (isHidden) this.scroller.scrollLeft = x - (now.ends ? this.width - 30 : this.width / 3);
+    const isHidden = left < scrollLeft + MARGIN / 2 || right > scrollLeft + this.width - MARGIN / 2;
+    if (isHidden) this.scroller.scrollLeft = (left + right - this.width) / 2;
+    this.follow();
+    if (now.item.kind !== "fault") scrollInside(this.frame, this.drawn.get(now.item));
   }
 
   // The diagram as a table, for screen readers. Keyboard users reach each step with the slider.
@@ -198,10 +235,24 @@ class Picture {
   updateStatus() {
     const now = this.events[this.at];
     const place = `Step ${this.at + 1} of ${this.events.length}`;
-    this.status.textContent = now ? `${place}, ${timeOf(this.model, now.step)}: ${describeStep(this.model, now)}` : `${this.events.length} steps. Move the slider, or click an item.`;
+    const idle = this.frame.hidden ? "There are no operations or notes to draw." : `${this.events.length} steps. Move the slider, or click an item.`;
+    this.status.textContent = now ? `${place}, ${timeOf(this.model, now.step)}: ${describeStep(this.model, now)}` : idle;
     this.slider.setAttribute("aria-valuetext", now ? place : "Before the first step");
     this.detail.replaceChildren(...(now ? factsOf(this.model, now.item).slice(1) : []));
   }
+}
+
+// Whether the diagram may take a key: it is no shortcut of the browser, and neither edits nor scrolls the focused element.
+function isKeyFree({ defaultPrevented, ctrlKey, metaKey, altKey, target }) {
+  if (defaultPrevented || ctrlKey || metaKey || altKey) return false;
+  return !target.closest?.("pre, select, input:not([type=checkbox], .stepper *), .account, .turns, .windows, .steps > div");
+}
+
+// Scrolls a panel, but not the page, so that one of its elements is in view.
+function scrollInside(panel, element) {
+  if (!element) return;
+  const [outer, inner] = [panel.getBoundingClientRect(), element.getBoundingClientRect()];
+  if (inner.top < outer.top || inner.bottom > outer.bottom) panel.scrollTop += inner.top - outer.top - outer.height / 2;
 }
 
 // The heading and details of an item, as elements.
@@ -215,7 +266,7 @@ function factsOf(model, item) {
 function legend(items) {
   const has = (kind, test = () => true) => items.some((item) => item.kind === kind && test(item));
   const sample = (shape) => svg("svg", { width: 44, height: 26, "aria-hidden": "true" }, shape);
-  const operation = (more) => barOf({ outcome: "ok", end: 1, ...more }, "", 2, 42, 13);
+  const operation = (more) => barOf({ outcome: "ok", end: 1, ...more }, () => "", 2, 42, 13);
   const shapes = [
     [has("operation", ({ marked }) => marked), operation({ marked: true }), "an operation of the anomaly"],
     [has("operation", ({ outcome }) => outcome === "fail"), operation({ outcome: "fail" }), "a failed operation"],

@@ -1,6 +1,7 @@
 // The SVG shapes of a diagram.
 
 const AXIS = 36;
+const PHASE = 13;
 const STRIP = 22;
 const LANE = 48;
 const LOW = 32;
@@ -28,8 +29,8 @@ function withCode(text) {
   return text.split(/`(\w+)`/).map((part, at) => (at % 2 ? html("code", {}, part) : part));
 }
 
-// An operation as a bar. An indeterminate one is open on the right.
-function barOf(item, label, left, right, y) {
+// An operation as a bar, with the label for its number of columns. An indeterminate one is open on the right.
+function barOf(item, labelFor, left, right, y) {
   const isOpen = item.end < 0 || item.outcome === "info";
   const width = Math.max(3, right - left - 2);
   const [top, bottom, bend] = [y - BAR / 2, y + BAR / 2, Math.min(4, width / 2)];
@@ -37,7 +38,7 @@ function barOf(item, label, left, right, y) {
     ? `M${left + width} ${top}H${left + bend}Q${left} ${top} ${left} ${top + bend}V${bottom - bend}Q${left} ${bottom} ${left + bend} ${bottom}H${left + width}`
     : `M${left + bend} ${top}H${left + width - bend}Q${left + width} ${top} ${left + width} ${top + bend}V${bottom - bend}Q${left + width} ${bottom} ${left + width - bend} ${bottom}H${left + bend}Q${left} ${bottom} ${left} ${bottom - bend}V${top + bend}Q${left} ${top} ${left + bend} ${top}Z`;
   const room = Math.floor((width - 10) / LETTER);
-  const text = svg("text", { x: left + 6, y: y + 4 }, room > 2 ? shortened(label, room) : "");
+  const text = svg("text", { x: left + 6, y: y + 4 }, room > 2 ? labelFor(room) : "");
   return svg("g", { class: `operation ${item.outcome.replace(" ", "-")}${item.marked ? " marked" : ""}` },
     svg("path", { class: "bar", d: outline }), text);
 }
@@ -64,7 +65,7 @@ function nameOf(item, left, right, from, to, room) {
   const reach = item.end >= 0 ? 1 : 0.45;
   for (const share of [0.5, 0.3, 0.7, 0.15, 0.85]) {
     const [x, y] = [left + (right - left) * share * reach + 5, from + (to - from) * share * reach + 3];
-    if (room.take(x, y - 10, width, 13)) return svg("text", { class: "type", x, y }, item.type);
+    if (room.take(x, y - 10, width + LETTER, 13)) return svg("text", { class: "type", x, y }, item.type);
   }
   return null;
 }
@@ -122,7 +123,7 @@ function stepMarkOf(item, x, y, room, height = BAR / 2) {
 
 // A fault as a band over the affected lanes, with its name above.
 function bandOf(item, left, right, row, sheet) {
-  const top = AXIS + row * STRIP;
+  const top = sheet.axisHeight + row * STRIP;
   const hit = item.lanes.length ? item.lanes.map((lane) => [sheet.y(lane) - sheet.tall / 2, sheet.tall]) : [[top + STRIP, sheet.height - top - STRIP]];
   const bands = hit.map(([from, size]) => svg("rect", { class: "band", x: left, y: from, width: right - left, height: size }));
   return svg("g", { class: "fault" }, ...bands,

@@ -1,6 +1,7 @@
 // Lays out the shapes of a set of items at a given width.
 
 const DENSE_ITEMS_MIN = 500;
+const NAME_MAX = 16;
 const DEPTH = ["fault", "message", "operation", "step", "note"];
 
 class Sheet {
@@ -8,11 +9,21 @@ class Sheet {
     this.model = model;
     this.items = items;
     this.labelGroups = labelGroupsOf(model, items);
-    this.axis = axisOf(model, items, this.labelGroups, view);
+    this.owners = ownersOf(items);
+    this.viewWidth = view.width;
+    this.axis = axisOf(this, view);
     this.lanes = [...new Set(items.flatMap(lanesOf))].filter((lane) => lane >= 0).sort((one, other) => one - other);
+    const isCrowded = this.lanes.length > 9;
+    if (isCrowded) {
+      // The clients of the anomaly come first, so that they fit on a screen together.
+      const cited = new Set(items.filter(({ kind, marked }) => kind === "operation" && marked).map(({ lane }) => lane));
+      this.lanes.sort((one, other) => cited.has(other) - cited.has(one));
+    }
     this.faults = this.strips();
-    this.tall = this.lanes.length > 9 ? LOW : LANE;
-    this.top = AXIS + STRIP * (Math.max(-1, ...this.faults.values()) + 1);
+    this.phases = this.placePhases();
+    this.tall = isCrowded ? LOW : LANE;
+    this.axisHeight = AXIS + PHASE * Math.max(0, ...this.phases.map(({ row }) => row));
+    this.top = this.axisHeight + STRIP * (Math.max(-1, ...this.faults.values()) + 1);
     this.width = Math.ceil(this.axis.width);
     this.height = this.top + this.lanes.length * this.tall + 10;
   }
@@ -50,13 +61,14 @@ class Sheet {
     const labels = this.labels();
     const room = new LabelGrid();
     for (const [note, text] of labels) room.take(this.x(note.begin), this.y(note.lane) + 8, lengthOf(text) * LETTER, 14);
+    if (!this.items.some(({ kind }) => kind === "message")) this.addSpareLabels(labels, room);
     const steps = this.items.filter(({ kind, lane }) => kind === "step" && lane >= 0);
     const height = ({ lane }) => (this.model.lanes[lane].isNode ? BAR / 2 : BAR); // above the points of an order
     const marks = new Map(steps.map((item) => [item, stepMarkOf(item, this.x(item.begin), this.y(item.lane), room, height(item))]));
     const drawn = this.items.map((item) => {
       const [left, right] = this.extent(item, next.get(item));
       if (item.kind === "fault") return [item, bandOf(item, left, right, this.faults.get(item), this)];
-      if (item.kind === "operation") return [item, barOf(item, textOf(item), left, right, this.y(item.lane))];
+      if (item.kind === "operation") return [item, barOf(item, (room) => textOf(item, this.owners, Math.min(room, citedRoomOf(this.viewWidth))), left, right, this.y(item.lane))];
       if (item.kind === "note" && item.lane >= 0) return [item, pointOf(item, labels.get(item), left, absences.get(item), this.y(item.lane))];
       if (item.kind === "step") return [item, marks.get(item)];
       if (item.kind !== "message" || item.from < 0 || item.to < 0) return [item, null];
@@ -102,10 +114,19 @@ class Sheet {
     for (const note of this.labelGroups.keys()) {
       const before = last.get(note.lane);
       if (before) labels.set(before, shortened(labels.get(before), Math.floor((this.x(note.begin) - this.x(before.begin)) / LETTER)));
-      labels.set(note, labelOf(this.labelGroups.get(note)));
+      labels.set(note, labelOf(this.labelGroups.get(note), this.viewWidth));
       last.set(note.lane, note);
     }
     return labels;
+  }
+
+  // Labels the other notes with their kinds, as far as there is room.
+  addSpareLabels(labels, room) {
+    for (const note of this.items) {
+      if (note.kind !== "note" || isLabeled(note)) continue;
+      const [x, width] = [this.x(note.begin), (lengthOf(note.type) + 1) * LETTER];
+      if (x + width <= this.width && room.take(x, this.y(note.lane) + 8, width, 14)) labels.set(note, note.type);
+    }
   }
 
   // The operation that follows each in its lane.
@@ -142,34 +163,39 @@ class Sheet {
       const x = this.x(step);
       if (x < free) continue;
       const text = timeOf(this.model, step);
+      if (times.length && x + text.length * LETTER > this.width) break;
       free = x + text.length * LETTER + 26;
       times.push(svg("path", { class: "tick", d: `M${x} ${AXIS - 6}V${this.height}` }), svg("text", { class: "time", x, y: 12 }, text));
     }
-    const phases = this.phases().flatMap(([x, names]) => {
-      const text = names.join(", ");
-      const isLast = x + text.length * LETTER + 8 > this.axis.width;
-      const label = { class: "phase", x: isLast ? x - 4 : x + 4, y: 27, "text-anchor": isLast ? "end" : "start" };
-      return [svg("path", { class: "phase", d: `M${x} ${AXIS - 20}V${this.height}` }), svg("text", label, text)];
-    });
+    const phases = this.phases.flatMap(({ x, left, row, text }) => [
+      svg("path", { class: "phase", d: `M${x} ${AXIS - 20 + row * PHASE}V${this.height}` }),
+      svg("text", { class: "phase", x: left, y: 27 + row * PHASE }, text)]);
     const lanes = this.lanes.map((lane) => svg("path", {
       class: this.model.lanes[lane].isNode ? "lane node" : "lane", d: `M0 ${this.y(lane)}H${this.axis.width}` }));
     return [...times, ...phases, ...lanes];
   }
 
-  // The starts of phases. Phases that are too close share a label.
-  phases() {
-    const found = [];
-    for (const { begin, text } of this.items.filter(({ kind }) => kind === "phase")) {
+  // The start of each phase with its label, which is on the side that has room, in a row where it covers no other.
+  placePhases() {
+    const phases = this.items.filter(({ kind }) => kind === "phase").map(({ begin, text }) => {
       const x = this.x(begin);
-      const [before, names] = found.at(-1) || [-Infinity, []];
-      if (x < before + names.join(", ").length * LETTER + 12) names.push(text);
-      else found.push([x, [text]]);
-    }
-    return found;
+      const width = lengthOf(text) * LETTER;
+      const left = x + width + 8 > this.axis.width ? Math.max(0, x - 4 - width) : x + 4;
+      return { x, left, right: left + width, text };
+    });
+    const rows = packed(phases.map(({ left, right }) => [left, right]));
+    return phases.map((phase, at) => ({ ...phase, row: rows[at] }));
   }
 
+  // An explanation names a process, and a message an address or a session. The lane of a client has both names.
   names() {
-    return this.lanes.map((lane) => svg("text", { x: 12, y: this.y(lane) + 4 }, shortened(this.model.lanes[lane].name, 12)));
+    return this.lanes.flatMap((lane) => {
+      const { name } = this.model.lanes[lane];
+      const owner = this.owners.get(lane);
+      const lines = owner && name.startsWith("process ") ? [owner] : [...new Set([owner ?? name, name])];
+      const top = this.y(lane) + 4 - 6 * (lines.length - 1);
+      return lines.map((line, at) => svg("text", { class: at ? "alias" : null, x: 8, y: top + 12 * at }, shortened(line, NAME_MAX)));
+    });
   }
 }
 

@@ -96,7 +96,10 @@ class Lanes:
 
     def __init__(self, history: History, trace: Trace, *, is_live: bool = False, others: Iterable[str] = ()) -> None:
         """`others` are further addresses that need a lane."""
-        places = list(_live_clients(history) if is_live else _sessions(history) if trace else _processes(history))
+        has_addresses = bool(trace) and ABSENT not in history.columns.session[history.pairing.invocation]
+        places = list(
+            _live_clients(history) if is_live else _sessions(history) if has_addresses else _processes(history)
+        )
         names = dict(places)
         clients = sorted(names) if is_live else sorted(names, key=lambda place: (len(names[place]), names[place]))
         at = {place: lane for lane, place in enumerate(clients)}
@@ -142,7 +145,7 @@ def _live_clients(history: History) -> Iterator[tuple[int, str]]:
 
 
 def _processes(history: History) -> Iterator[tuple[int, str]]:
-    """Yield the lane and its name for each operation of a history without a trace.
+    """Yield the lane and its name for each operation of a history whose clients have no addresses.
 
     The processes of a session share a lane. Without sessions, a process that ends with `info` frees its lane, and so
     does every finished process if there are more than `LANES_MAX`.

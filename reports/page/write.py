@@ -36,6 +36,7 @@ SCRIPTS: Final = (
     "overview.js",
     "graph.js",
     "account.js",
+    "viewport.js",
     "page.js",
 )
 """The scripts, which are concatenated in this order. Each uses only definitions from earlier ones."""

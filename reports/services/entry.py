@@ -45,6 +45,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         action: The action of an operation, or "".
         binary_size: The number of bytes of the binary data that it shows, or 0.
         count, repeats: In a brief account, the number of entries that were folded into it, and their description.
+        also_involved: The machines of those entries.
     """
 
     time_ns: int
@@ -91,6 +92,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     binary_size: int = 0
     count: int = 1
     repeats: str = ""
+    also_involved: tuple[str, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the entry as a JSON object."""
@@ -109,6 +111,11 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_traffic(self) -> bool:
         return self.kind in {"connection", "data", "arrival"}
+
+    @property
+    def involved(self) -> list[str]:
+        """The machines that it concerns; none for a fault of the network."""
+        return [name for name in dict.fromkeys([self.machine, self.to, self.caller, *self.also_involved]) if name]
 
     @property
     def time(self) -> str:

@@ -36,4 +36,5 @@ def fold(repeats: Sequence[Entry]) -> Entry:
         parts.append(f"{word} on {' '.join(others)}")
     if last.time != first.time:
         parts.append(f"until {last.time}")
-    return replace(first, count=len(repeats), repeats=", ".join(parts))
+    involved = tuple(dict.fromkeys(name for each in repeats for name in each.involved))
+    return replace(first, count=len(repeats), repeats=", ".join(parts), also_involved=involved)

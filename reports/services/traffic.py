@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Sequence
 from typing import Final
 
+from ...harness.services.exchanges.pairing import read_exchanges
 from ...harness.services.exchanges.transfers import Transfer, find_transfers
 from ...histories.trace import Note, Trace
 from ..text import truncate
@@ -12,6 +14,7 @@ from .grpc_frames import GrpcFrames
 from .payloads import describe_bytes, describe_stream, with_binary_size
 
 LABEL_MAX: Final = 24
+BODY_MAX: Final = 4_000
 
 
 def read_transfers(trace: Trace) -> list[Transfer]:
@@ -24,9 +27,12 @@ def read_transfers(trace: Trace) -> list[Transfer]:
 def readable_trace(trace: Trace) -> Trace:
     """Return a trace for diagrams, whose messages are the transfers."""
     notes = {position: [note] for position, note in enumerate(trace) if not note.is_transport}
-    for number, each in enumerate(read_transfers(trace)):
-        label, time = truncate(str(each.text), LABEL_MAX), trace[each.sent].time
-        notes[each.sent] = [Note(time, each.sender, "send", (number, each.receiver, label, str(each.text)))]
+    transfers = read_transfers(trace)
+    decoded = _decode_transfers(trace, transfers)
+    for number, each in enumerate(transfers):
+        text = "; ".join(decoded.get(each.sent, ())) or str(each.text)
+        label, time = truncate(text, LABEL_MAX), trace[each.sent].time
+        notes[each.sent] = [Note(time, each.sender, "send", (number, each.receiver, label, truncate(text, BODY_MAX)))]
         if each.arrived is not None:
             notes[each.arrived] = [
                 Note(trace[each.arrived].time, each.receiver, "deliver", (number, each.sender, label))
@@ -34,6 +40,17 @@ def readable_trace(trace: Trace) -> Trace:
         elif each.losses:
             notes[each.sent].append(Note(time, each.sender, "drop", (number, each.receiver, each.losses[0])))
     return Trace((note for position in sorted(notes) for note in notes[position]), nodes=trace.nodes)
+
+
+def _decode_transfers(trace: Trace, transfers: Sequence[Transfer]) -> dict[int, list[str]]:
+    """Return the requests or replies that each transfer of a known protocol carries, by the position of its send."""
+    texts = defaultdict(list)
+    for exchange in read_exchanges(trace, transfers, sites=()):
+        senders = {transfer.sent: transfer.sender for transfer in exchange.transfers} if exchange.protocol else {}
+        for position, sender in senders.items():
+            messages = exchange.requests if sender == exchange.sender else exchange.replies
+            texts[position] += [message.text for message in messages]
+    return texts
 
 
 def _describe(transfers: list[Transfer], grpc: GrpcFrames) -> None:

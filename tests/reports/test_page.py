@@ -320,3 +320,21 @@ def test_json_counts_as_visible_only_if_its_text_needs_no_change() -> None:
 )
 def test_only_names_in_backticks_become_code(text: str, expected: str) -> None:
     assert with_code(text) == expected
+
+
+@pytest.mark.parametrize(
+    ("cited", "expected"),
+    [
+        pytest.param({"operations": [0, 2]}, ("operations", 1), id="last operation"),
+        pytest.param({"operations": [0, 2], "order": [2, 0]}, ("operations", 0), id="end of the order"),
+        pytest.param({"operations": [0, 2, 4], "graph": [[0, 2, ""], [2, 0, ""]]}, ("operations", 1), id="cycle"),
+        pytest.param({"operations": [0], "facts": [[35, "n1", "leads", [2]]]}, ("notes", 1), id="later note"),
+        pytest.param({"operations": [4], "facts": [[35, "n1", "leads", [2]]]}, ("operations", 2), id="earlier note"),
+        pytest.param({"operations": []}, ("end", 0), id="nothing"),
+    ],
+)
+def test_the_violation_is_where_the_anomaly_shows(cited: dict[str, Any], expected: tuple[str, int]) -> None:
+    history = parse("\n".join(f"0 invoke read time={at}\n0 ok read 1 time={at + 10}" for at in (0, 20, 40)))
+    trace = Trace([Note(15, "n1", "leads", (1,)), Note(35, "n1", "leads", (2,))], nodes=["n1"])
+    verdict = {**exhibit(STALE).verdicts[0], "anomaly": cited}
+    assert drawing(ReportInput(path="", history=history, verdicts=[verdict], trace=trace))["violation"] == expected

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 from msgspec.structs import replace
@@ -36,6 +38,26 @@ OFFLINE = (
     "--host-resolver-rules=MAP * ~NOTFOUND",
 )
 
+FIND_CLIPPERS = """
+function findClipper(element) {
+  if (!element?.checkVisibility()) return "it is not displayed";
+  let box = element.getBoundingClientRect();
+  if (element.matches(".operation") && box.width > element.closest(".scroller").clientWidth - 24) {
+    const label = element.lastChild.getBoundingClientRect();
+    const cursor = element.parentElement.querySelector(".cursor").getBoundingClientRect();
+    box = { top: box.top, bottom: box.bottom, left: Math.min(label.left, cursor.left), right: Math.max(label.right, cursor.right) };
+  }
+  const isWithin = ({ left, right, top, bottom }) =>
+    box.left >= left - 1 && box.right <= right + 1 && box.top >= top - 1 && box.bottom <= bottom + 1;
+  for (let parent = element.parentElement; parent; parent = parent.parentElement) {
+    if (getComputedStyle(parent).overflow !== "visible" && !isWithin(parent.getBoundingClientRect())) return parent.getAttribute("class");
+  }
+  return isWithin({ left: 0, top: 0, right: innerWidth, bottom: innerHeight }) ? null : "the window";
+}
+return [...arguments].map((selector) => findClipper(document.querySelector(selector)));
+"""
+"""Returns what hides a part of each element, or null. Of a bar that fills the view, the label and the cursor count."""
+
 
 @pytest.fixture(scope="session")
 def chromium() -> Iterator[webdriver.Chrome]:
@@ -45,8 +67,10 @@ def chromium() -> Iterator[webdriver.Chrome]:
         pytest.fail("chromium and chromium-driver are missing; `tox -e browser` installs them")
     options = webdriver.ChromeOptions()
     options.binary_location = browser
-    for argument in ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", *OFFLINE):
+    for argument in ("--headless=new", "--disable-gpu", "--disable-dev-shm-usage", *OFFLINE):
         options.add_argument(argument)
+    if hasattr(os, "geteuid") and os.geteuid() == 0:
+        options.add_argument("--no-sandbox")  # Chromium has no sandbox for root
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
     started = webdriver.Chrome(options=options, service=Service(driver))
     yield started
@@ -55,14 +79,17 @@ def chromium() -> Iterator[webdriver.Chrome]:
 
 @pytest.fixture
 def visit(chromium: webdriver.Chrome) -> Iterator[Callable[..., webdriver.Chrome]]:
-    """`visit(path, anchor="", width=1280, dark=False)`: the page, opened; in the end nothing may have gone wrong in it."""
+    """`visit(path, anchor="", width=1280, height=900, dark=False)`: the page, opened; in the end nothing may have gone wrong in it."""
 
-    def go(path: Path, *, anchor: str = "", width: int = 1280, dark: bool = False) -> webdriver.Chrome:
-        size = {"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": False}
+    def go(
+        path: Path, *, anchor: str = "", width: int = 1280, height: int = 900, dark: bool = False
+    ) -> webdriver.Chrome:
+        size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         chromium.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", size)
         chromium.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [scheme]})
-        chromium.get("about:blank")  # so that an address with another anchor is a new visit, too
+        if anchor:
+            chromium.get("about:blank")  # so that an address with another anchor is a new visit, too
         chromium.get(path.as_uri() + anchor)
         # The pictures are drawn again once their size is known, which replaces their elements.
         chromium.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
@@ -161,6 +188,36 @@ def service(tmp_path_factory: pytest.TempPathFactory) -> Path:
     run_upheld(folder, "replay", "plan.json")
     run_upheld(folder, "report", "latest", "-o", "report.html")
     return folder / "report.html"
+
+
+@pytest.fixture(scope="session")
+def compose(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The report on the shop of docs/compose.md, whose service `api` is named `storefront`. The run is a stored one."""
+    run = load_run(Path(__file__).with_name("compose_run"))
+    return written(tmp_path_factory.mktemp("compose"), report_on([run]))
+
+
+@pytest.fixture
+def report(upheld: Callable[..., Any], tmp_path: Path) -> Callable[..., Path]:
+    """`report(*arguments)`: the page that `upheld report` writes, in this process."""
+
+    def write(*arguments: object) -> Path:
+        result = upheld("report", *arguments, "-o", "page.html")
+        assert result.status == 0, result
+        return tmp_path / "page.html"
+
+    return write
+
+
+@pytest.fixture
+def assert_in_view(chromium: webdriver.Chrome) -> Callable[..., None]:
+    """`assert_in_view(*selectors)`: the first element of each is within the window and within all that clips it."""
+
+    def check(*selectors: str) -> None:
+        clippers = chromium.execute_script(FIND_CLIPPERS, *selectors)
+        assert dict(zip(selectors, clippers, strict=True)) == dict.fromkeys(selectors)
+
+    return check
 
 
 def run_upheld(folder: Path, *arguments: str) -> None:

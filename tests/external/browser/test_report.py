@@ -58,7 +58,7 @@ def test_a_click_on_a_failure_tells_its_story_and_draws_its_run(width: int, visi
 
 def test_the_anomaly_is_in_sight_when_a_run_is_opened_by_its_address(visit: Visit, claims: Path) -> None:
     browser = visit(claims, anchor="#case-1", width=400)
-    frame, mark = one(browser, ".scroller").rect, one(browser, ".note.marked").rect
+    frame, mark = one(browser, ".scroller").rect, one(browser, ".note.marked.now").rect
     assert frame["x"] <= mark["x"] <= frame["x"] + frame["width"]
 
 
@@ -69,7 +69,7 @@ def test_the_slider_steps_through_the_run_and_says_what_happens(visit: Visit, cl
     slider = one(browser, ".stepper input")
     said = []
     for _ in range(5):
-        slider.send_keys(Keys.ARROW_RIGHT)
+        slider.send_keys(Keys.ARROW_LEFT)
         said.append(one(browser, ".step").text)
         assert said[-1].startswith(slider.get_attribute("aria-valuetext"))
     assert len(set(said)) == 5
@@ -119,7 +119,7 @@ def test_everything_can_be_done_with_keys_alone(visit: Visit, claims: Path) -> N
     tab_to(".evidence a")
     press(Keys.ENTER)
     tab_to(".stepper input")
-    press(Keys.ARROW_RIGHT)
+    press(Keys.HOME, Keys.ARROW_RIGHT)
     assert "Step 1 of" in one(browser, ".step").text
     tab_to(".scroller")
     press(Keys.END)
