@@ -73,7 +73,7 @@ class CheckTracer:
     @contextmanager
     def _installed(self) -> Iterator[None]:
         hook: Any = self._on_call
-        setters = threading.settrace, sys.settrace
+        setters: Sequence[Callable[[Any], None]] = threading.settrace, sys.settrace
         if LINK.debug_event:  # the debugger needs the trace function, but a replay must cite the same lines
             hook = self._on_debugged_call
             setters = threading.setprofile, sys.setprofile

@@ -266,7 +266,7 @@ def test_the_state_of_a_real_run_agrees_with_its_record(
 ) -> None:
     page, record = Page(visit(recorded)), recorded_run.steps
     assert record is not None
-    assert page.number == record.selections["raft.durable"].evidence.step
+    assert page.number == record.selections["raft.durable"].opening
     assert page.press("v") == record.selections["raft.durable"].violation
     assert any(".sync()" in line or ".note(" in line for line in page.texts(".line.acts"))
     for number in [*range(len(record.steps), 0, -9), *range(1, len(record.steps), 13)]:
