@@ -67,6 +67,12 @@ class OneAnswer:
         return replace(verdict, checker="one-answer")
 
 
+def _is_given_up(proposal: Operation) -> bool:
+    if proposal.outcome is Kind.OK:
+        return proposal.result is None
+    return proposal.completion is not None and proposal.error != "timeout"
+
+
 class ProposalsReturn(Progress):
     """Checks the progress of proposals, with a client that may be the user's."""
 
@@ -75,7 +81,7 @@ class ProposalsReturn(Progress):
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Check the run. It is undecided if a client completed a proposal without a value before its timeout."""
         requests = [each for each in requests_after_heal(Timeline(evidence)) if self.counts(each, evidence)]
-        if any(each.completion is not None and each.result is None and each.error != "timeout" for each in requests):
+        if any(map(_is_given_up, requests)):
             reason = "a client gave up on a proposal after the heal; let it retry until it gets the chosen value"
             return Undecided(reason, checker=self.name)
         return super().__call__(evidence)
