@@ -61,6 +61,9 @@ CUT = fault("partition", "n2>n1", "n3>n1")
         pytest.param([CUT, *puts(19, 31)], "vacuous", id="before the deadline"),
         pytest.param([CUT, *puts(20, 30)], "vacuous", id="impatient clients"),
         pytest.param([CUT, *puts(20, 41)], "vacuous", id="the partition ends first"),
+        pytest.param([CUT, *puts(20, 40)], "vacuous", id="the writes end with it"),
+        pytest.param([CUT, *puts(20, 31)[::2]], "vacuous", id="the writes are pending"),
+        pytest.param([CUT, *(replace(each, action="get") for each in puts(20, 31))], "vacuous", id="only reads"),
         pytest.param([CUT, *puts(20, 31, NODES[:2])], "vacuous", id="a node is not asked"),
         pytest.param([CUT, fault("partition", "n2>n3"), *puts(20, 31)], "vacuous", id="no connected majority"),
         pytest.param([CUT, fault("partition", "c1>n2"), *puts(20, 31)], "vacuous", id="a client is cut off"),
@@ -69,6 +72,12 @@ CUT = fault("partition", "n2>n1", "n3>n1")
 )
 def test_writes_during_a_partition(events: list[Event], expected: str) -> None:
     assert word(ServesInPartitions(bound=20, timeout=10)(evidence([*events, phase("heal", 40)]))) == expected
+
+
+def test_a_crash_excuses_the_writes() -> None:
+    history = evidence([CUT, *puts(20, 31), phase("heal", 40)]).history
+    crashed = Evidence(history, Trace([Note(5, "n2", "crash", ("bug",))], nodes=NODES))
+    assert word(ServesInPartitions(bound=20, timeout=10)(crashed)) == "vacuous"
 
 
 def join(node: str, begin: int, end: int, outcome: Kind) -> list[Event]:
@@ -126,7 +135,7 @@ def test_safety_alone_does_not_uphold_a_claim_of_recovery(name: str) -> None:
         pytest.param(CUT, [(-1, 1, "n1"), (5, 1, "n1"), (10, 2, "n1")], "upheld", id="an earlier vote noted again"),
         pytest.param(CUT, [(10, 1, "n1"), (60, 2, "n2")], "upheld", id="a vote for another node"),
         pytest.param(CUT, [(10, 1, "n1"), (100, 2, "n1")], "upheld", id="the second term is after the heal"),
-        pytest.param(CUT, [(60, 1, "n1")], "vacuous", id="the candidate has no time for a second term"),
+        pytest.param(CUT, [(50, 1, "n1")], "vacuous", id="the candidate has no time for a second term"),
         pytest.param(fault("partition", "n2>n1"), [(10, 1, "n1"), (60, 2, "n1")], "vacuous", id="a majority in reach"),
         pytest.param(
             replace(CUT, extra=Map({"messages": ("vote",)})),
@@ -140,6 +149,13 @@ def test_each_term_needs_a_pre_vote(cut: Event, votes: list[tuple[int, int, str]
     trace = Trace([Note(time, "n1", "voted", (term, candidate)) for time, term, candidate in votes], nodes=NODES)
     run = Evidence(History.of_events([cut, phase("heal", 100)]), trace)
     assert word(CampaignsAfterPreVote(timeout=50)(run)) == expected
+
+
+@pytest.mark.parametrize("other", [fault("pause", "n2"), replace(CUT, value=None)], ids=["a pause", "unnamed links"])
+def test_another_fault_excuses_two_terms(other: Event) -> None:
+    trace = Trace([Note(10, "n1", "voted", (1, "n1")), Note(60, "n1", "voted", (2, "n1"))], nodes=NODES)
+    run = Evidence(History.of_events([CUT, other, phase("heal", 100)]), trace)
+    assert word(CampaignsAfterPreVote(timeout=50)(run)) == "vacuous"
 
 
 def test_a_slow_link_does_not_prevent_a_pre_vote() -> None:
