@@ -157,7 +157,7 @@ def test_an_entry_is_reported_as_committed_once_for_the_lowest_term(text: str, i
         pytest.param("n1 leads 2; n2 leads 3", True, id="it has not heard of its successor"),
     ],
 )
-def test_a_node_leads_until_it_notes_a_higher_term(text: str, is_leader: bool) -> None:
+def test_a_node_leads_until_it_notes_a_higher_term(text, is_leader) -> None:
     _, change = replay(f"{text}; n1 appended 1 2 a")
     assert (change.leads is not None) == is_leader
 
