@@ -14,8 +14,8 @@ class Op(NamedTuple):
     """An operation with its outcome.
 
     Attributes:
-        flaw: "unclear" if the result of an update does not say whether it took effect, or "ill-typed" if the
-            object never returns such a value.
+        flaw: "unclear" if the result of an update does not say whether it took effect, "unknown" if it reports
+            success in a form that the model lacks, or "ill-typed" if the object never returns such a value.
         process: The client, if the object depends on it.
     """
 
@@ -396,7 +396,7 @@ OBJECTS = {
             *unanswered("put", {"value": "a"}, key="x"),
             *read("delete", {"deleted": 1}, key="x"),
             *read("get", {"value": None, "version": 0}, {"value": "a", "version": 1}, key="x"),
-            *read("delete", 1, key="x", flaw="unclear"),
+            *read("delete", 1, key="x", flaw="unknown"),
         ],
         ("put", "delete"),
     ),
@@ -408,7 +408,7 @@ OBJECTS = {
             *unanswered("put", {"value": "a"}, key="x"),
             *read("delete", {"deleted": 1, "revision": 3}, {"deleted": 0, "revision": 1}, key="x"),
             *read("get", {"value": None, "revision": 1}, {"value": "a", "revision": 2}, key="x"),
-            *read("delete", 1, key="x", flaw="unclear"),
+            *read("delete", 1, key="x", flaw="unknown"),
         ],
         ("put", "delete"),
         header=1,

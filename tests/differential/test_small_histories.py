@@ -120,7 +120,7 @@ def history_of(name, case):
 def successors(spec, state, op, acknowledged):
     """Return the states that can follow an operation with its result. That of an `acknowledged` action says nothing."""
     is_silent = op.action in spec.acknowledged and (op.action in acknowledged or not is_number_or_flag(op))
-    is_any = is_silent or op.outcome != "ok" or op.flaw == "unclear"
+    is_any = is_silent or op.outcome != "ok" or op.flaw in {"unclear", "unknown"}
     states = [after for after, answer in spec.step(state, op) if is_any or matches(answer, op)]
     return [*states, state] if op.flaw == "unclear" else states  # it may have been refused
 
@@ -206,7 +206,7 @@ def allowed_verdicts(name, case):
     flaws = {op.flaw for op in case.ops}
     if "ill-typed" in flaws:
         return {"refuted", "undecided", "malformed"}
-    if "unclear" in flaws:
+    if flaws & {"unclear", "unknown"}:
         return {"undecided"} if as_acknowledgements else {"refuted", "undecided"}
     if has_mixed_results(spec, case):
         return {"undecided", "upheld" if as_reports else "refuted"}
