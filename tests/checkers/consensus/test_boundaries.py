@@ -10,7 +10,7 @@ from upheld.checkers.consensus.commits import CommitByQuorum, CommitsInOwnTerm
 from upheld.checkers.consensus.duplication import AtMostOnce
 from upheld.checkers.consensus.durability import Durable, SlotsDurable
 from upheld.checkers.consensus.elections import AcknowledgedByLeader
-from upheld.checkers.consensus.logs import KeepsAcknowledged, LeaderCompleteness, LogMatching
+from upheld.checkers.consensus.logs import KeepsAcknowledged, LeaderAppendOnly, LeaderCompleteness, LogMatching
 from upheld.checkers.consensus.paxos import ChosenStays
 from upheld.checkers.consensus.paxos_notes import (
     AcceptorsDurable,
@@ -64,6 +64,13 @@ RULES = {
     "a later copy may still take effect":
         (AtMostOnce(), "n1 acknowledged 1 1 c1 2; n1 acknowledged 2 1 c1 2; n1 applied 1 1 a c1 1", "upheld"),
     "a duplicate with its client": (AtMostOnce(), "n1 applied 1 1 a c1 1; n1 applied 2 1 null c1 1", "upheld"),
+    "a snapshot replaces a log that is unknown since a restart": (
+        Durable(sparse=True),
+        "n2 appended 1 2 b; n2 restart; n1 appended 1 1 a; n1 acknowledged 1 1 c1 1; n2 installed 1 2",
+        "acknowledged-lost",
+    ),
+    "a leader is elected after its successor":
+        (LeaderAppendOnly(sparse=True), "n1 leads 3; n2 leads 2; n2 appended 1 2 a; n2 truncated 1", "undecided"),
     "a pending configuration counts": (Durable(), PENDING + "n1 appended 2 1 a; n1 acknowledged 2 1 c1 1", "upheld"),
     "a leader is reelected in its term":
         (AcknowledgedByLeader(), "n1 leads 1; n1 acknowledged 1 1 c1 1; n1 crash fault; n1 leads 1", "upheld"),
