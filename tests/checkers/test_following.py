@@ -168,7 +168,7 @@ def set_history(seed: int, *, reports_changes: bool, wrong_at: int | None) -> Hi
 def test_a_followed_set_gets_the_verdict_of_the_whole_history(reports_changes, seeds) -> None:
     verdicts = set()
     for seed in until(seeds(12, 240), lambda: verdicts >= {"upheld", "refuted"}):
-        history = set_history(seed, reports_changes=reports_changes, wrong_at=450 + seed if seed % 2 else None)
+        history = set_history(seed, reports_changes=reports_changes, wrong_at=450 + seed % 100 if seed % 2 else None)
         with Follower("set", window=60) as follower:
             any(map(follower.add, history))
             verdicts.add(verdict := verdict_name(follower.verdict()))
