@@ -118,18 +118,28 @@ class Lossless(CollectionChecker):
 
 
 class KeepsObserved(Lossless):
-    """Checks that every final read contains each added element that a read returned and nothing may have removed."""
+    """Checks that every final read contains each added element that another read returned and no remove can undo."""
 
     name = "keeps-observed"
 
     def _required_by_key(self, record: CollectionHistory) -> dict[Hashable, list[RequiredUpdate]]:
-        adds = by_key(add for pair, each in record.additions.items() if pair not in record.removals for add in each)
+        adds = by_key(add for pair, each in record.additions.items() if _must_stay(record, pair) for add in each)
         late = by_key(record.quiescence.late_updates(record.read_operations, record.adds))
+        # Final reads may differ in a late add. `Convergent` compares them in the others.
+        earlier = (read for read in record.reads if not record.quiescence.is_final(read.operation))
         return {
             key: [*observed_adds(adds.get(key, ()), first_sightings(reads), late.get(key, ()))]
-            for key, reads in group_by(record.reads, lambda read: read.key).items()
+            for key, reads in group_by(earlier, lambda read: read.key).items()
             if key in record.finals
         }
+
+
+def _must_stay(record: CollectionHistory, pair: tuple[Hashable, Hashable]) -> bool:
+    """Return whether no remove can undo what made a read return this (collection, element)."""
+    removes = record.removals.get(pair, ())
+    if removes and record.may_be_initial(pair[1]):
+        return False
+    return all(covers(add, remove) for remove in removes for add in record.additions[pair])
 
 
 def _measure_losses(record: CollectionHistory, required: dict[Hashable, list[RequiredUpdate]]) -> Extent:
@@ -149,7 +159,6 @@ def _why_unconfirmed(record: CollectionHistory, required: dict[Hashable, list[Re
 
 def required_updates(record: CollectionHistory) -> Iterator[RequiredUpdate]:
     """Yield the acknowledged updates that every final read of their collection must reflect."""
-    initial = {identity(element) for element in record.initial}
     for add in record.adds:
         removals = record.removals.get(element_of(add), [])
         if add.outcome is Kind.OK and all(covers(add, remove) for remove in removals):
@@ -159,35 +168,35 @@ def required_updates(record: CollectionHistory) -> Iterator[RequiredUpdate]:
     for remove in record.removes:
         key, element = element_of(remove)
         adds = record.additions.get((key, element), [])
-        if remove.outcome is not Kind.OK or not (adds or element in initial):
+        if remove.outcome is not Kind.OK or not (adds or record.may_be_initial(element)):
             continue
         observing_read = first_reads.get((key, element), {}).get(replica_of(remove))
         if all(covers(remove, add) for add in adds):
             yield RequiredUpdate(remove, False, tuple(adds))
-        elif (
-            len(adds) == 1 and element not in initial and observing_read is not None and observing_read.precedes(remove)
-        ):
+        elif len(adds) == 1 and observing_read is not None and observing_read.precedes(remove):
             yield RequiredUpdate(remove, False, (adds[0], observing_read))
         else:
             continue
         removed.add((key, element))
     for pair, removes in record.removals.items():  # several removes may cover the adds together
         adds, sightings = record.additions.get(pair, []), first_reads.get(pair, {}).values()
-        proof = (
-            []
-            if pair in removed
-            else prove_removal(adds, last_by_replica(removes), () if pair[1] in initial else sightings)
-        )
-        if proof:
+        first_final = record.finals.get(pair[0], [])[:1]
+        settled = [each for each in removes if all(each.precedes(read.operation) for read in first_final)]
+        proofs = (prove_removal(adds, last_by_replica(each), sightings) for each in (settled, removes))
+        if pair not in removed and (proof := next(filter(None, proofs), None)):
             last = max(proof, key=lambda each: each.ended or 0)
             yield RequiredUpdate(last, False, (*adds, *(each for each in proof if each is not last)))
 
 
 def _first_reads(record: CollectionHistory) -> dict[tuple[Hashable, Hashable], dict[Hashable, Operation]]:
-    """Return the first read to complete that returned each removed element, by (collection, element) and replica."""
+    """Return the first read to complete that returned each removed element, by (collection, element) and replica.
+
+    An element that may be initial is left out, because a read of it does not show that its replica had seen an add.
+    """
     removed: dict[Hashable, set[Hashable]] = {}
     for key, element in record.removals:
-        removed.setdefault(key, set()).add(element)
+        if not record.may_be_initial(element):
+            removed.setdefault(key, set()).add(element)
     first_reads: dict[tuple[Hashable, Hashable], dict[Hashable, Operation]] = {}
     for key, replica, reads in record.by_replica():
         for read in reads:

@@ -23,12 +23,14 @@ class CollectionChecker:
         removes: The actions that remove their argument.
         read: The action that returns the whole collection.
         ignores_duplicates: Whether an element that a read returns several times counts once.
+        is_initial_known: Whether the header has the initial elements. If not, any element may be an initial one.
     """
 
     adds: tuple[str, ...] = ("add",)
     removes: tuple[str, ...] = ("remove",)
     read: str = "read"
     ignores_duplicates: bool = False
+    is_initial_known: bool = True
     name: ClassVar[str]
     preserved_operations: ClassVar[int] = 1
     """The number of leading operations of an anomaly that shrinking must preserve."""
@@ -59,7 +61,12 @@ class CollectionChecker:
 
     def record(self, history: History) -> CollectionHistory:
         return CollectionHistory(
-            history, adds=self.adds, removes=self.removes, read=self.read, ignores_duplicates=self.ignores_duplicates
+            history,
+            adds=self.adds,
+            removes=self.removes,
+            read=self.read,
+            ignores_duplicates=self.ignores_duplicates,
+            is_initial_known=self.is_initial_known,
         )
 
     def find_violation(self, record: CollectionHistory) -> CheckResult:

@@ -90,8 +90,10 @@ class CollectionHistory:
         removes: Collection[str],
         read: str,
         ignores_duplicates: bool = False,
+        is_initial_known: bool = True,
     ) -> None:
         self.history, self.read = history, read
+        self._known_initial = frozenset(identities(self.initial)) if is_initial_known else None
         self.quiescence = Quiescence(history)
         self.adds = [operation for operation in history.operations if operation.action in adds]
         self.removes = [operation for operation in history.operations if operation.action in removes]
@@ -112,6 +114,10 @@ class CollectionHistory:
         """The initial elements of every collection."""
         initial = self.history.header.initial
         return initial if isinstance(initial, tuple) else ()
+
+    def may_be_initial(self, element: Hashable) -> bool:
+        """Return whether a read may have the element from the initial state."""
+        return self._known_initial is None or element in self._known_initial
 
     # --- updates that may have taken effect
 

@@ -127,8 +127,12 @@ class CounterReads:
             return None
         finals = quiescence.successful_finals(self._all_reads)
         late = by_key(quiescence.late_updates(self._all_reads, self._all_updates))
+        witnesses_of = {  # final reads may differ in late updates
+            key: [each for each in reads if key not in late or not quiescence.is_final(each)]
+            for key, reads in self._reads.items()
+        }
         found = (
-            self._check_counter(self._reads[key], reads, self._updates.get(key, []), late.get(key, []))
+            self._check_counter(witnesses_of[key], reads, self._updates.get(key, []), late.get(key, []))
             for key, reads in finals.items()
         )
         losses = [each for each in found if each is not None]
@@ -178,9 +182,16 @@ class CounterReads:
             for final, count in zip(finals, counts, strict=True):
                 if count and 0 < largest[count - 1][0] > sign * (self._total(final) - base) - offset:
                     return _Loss(final, [witnesses[largest[count - 1][1]]])
-        cases = {(self._total(final), count): final for final, count in zip(finals, counts, strict=True) if count}
-        for (total, count), final in cases.items():
-            explains = self._search(certain, optional, total - base, SEARCH_STEPS_MAX // len(cases))
+        cases = {
+            (self._total(final), count, sum(each.precedes(final) for each in late)): final
+            for final, count in zip(finals, counts, strict=True)
+            if count
+        }
+        for (total, count, _), final in cases.items():
+            due = [each for each in late if each.precedes(final)]
+            undue = [each for each in optional if not each.precedes(final) and not final.precedes(each)]
+            rest = total - base - sum(map(self._amount, due))
+            explains = self._search([*certain, *due], undue, rest, SEARCH_STEPS_MAX // len(cases))
             if explains is None:
                 self._bounded |= {each.invocation: each for each in witnesses[:count]}
             elif not explains(witnesses[:count]):

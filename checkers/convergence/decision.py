@@ -58,7 +58,8 @@ def decide(
         MalformedHistory: The events cannot be paired.
     """
     history = with_final_actions(history)
-    effects = ActionEffects({*history.columns.actions} - {*READS}, READS)
+    reads = READS | {"contains"}
+    effects = ActionEffects({*history.columns.actions} - reads, reads)
     visibility = require_evidence(_visibility(history, outside, edits), history, effects)
     return {name: visibility if name == "eventual.visibility" else _strong(visibility) for name in ids}
 
@@ -101,6 +102,7 @@ def _visibility(history: History, outside: Outside, edits: Sequence[Edits]) -> V
 def _check_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
     ignores_duplicates = is_broadcast({each.action for each in history.operations if each.action != READ})
     options: dict[str, Any] = {"adds": ADDS, "removes": REMOVES, "read": READ, "ignores_duplicates": ignores_duplicates}
+    options["is_initial_known"] = outside == "nothing"
     record = CollectionHistory(history, **options)
     metadata |= {
         "method": _METHOD,

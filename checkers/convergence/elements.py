@@ -110,7 +110,7 @@ class KeepsInitial(CollectionChecker):
 
 
 class KeepsUnknownInitial(CollectionChecker):
-    """Checks that every final read contains each element that some read returned, and that no operation updated.
+    """Checks that every final read contains each element that was read before any add of it, and never removed.
 
     If the initial state is unknown, such an element is an initial one.
     """
@@ -122,17 +122,20 @@ class KeepsUnknownInitial(CollectionChecker):
         for key, reads in group_by(record.reads, lambda read: read.key).items():
             sightings = first_sightings(reads)
             initial = {
-                each for each in sightings if (key, each) not in record.additions and (key, each) not in record.removals
+                each
+                for each, first in sightings.items()
+                if all(map(first.precedes, record.additions.get((key, each), ())))
+                and (key, each) not in record.removals
             }
             finals = record.finals.get(key, [])
             if incomplete := [each for each in finals if not each.shown >= initial]:
                 lost = initial - incomplete[0].shown
-                seen = next(each for each in reads if not lost.isdisjoint(each.shown))
+                seen = min((each for each in reads if lost & each.shown), key=lambda each: each.operation.ended or 0)
                 value = next(each for each in seen.elements if identity(each) in lost)
                 text, read = to_json(value), incomplete[0].operation
                 return build_anomaly(
                     LOST_INITIAL,
-                    f"A read returned {text}, which was never added. If it is initial, the final read{format_place(read)} has lost it:",
+                    f"A read returned {text}, which had not been added. If it is initial, the final read{format_place(read)} has lost it:",
                     (read, seen.operation),
                     record.history,
                     closing=[f"{format_share(len(incomplete), len(finals), 'final read', 'is', 'are')} incomplete."],

@@ -89,7 +89,7 @@ class ListRecord:
         anomaly = anomaly or (self._find_phantom() if self._is_initial_known else None)
         if anomaly or reason:
             return anomaly or reason
-        results = [self._check_content(key, reads[0]) for key, reads in self.finals.items() if key in self._updates]
+        results = [self._check_content(key, reads[0]) for key, reads in self.finals.items()]
         if anomaly := next((each for each in results if isinstance(each, Anomaly)), None):
             return anomaly
         if self._late:
@@ -161,13 +161,13 @@ class ListRecord:
 
     def _check_content(self, key: Hashable, final: Operation) -> CheckResult:
         """Check the final content of one list in each reading, until one allows it."""
-        updates = self._updates[key]
+        updates = self._updates.get(key, [])
         texts = (self._initial, *(self._edits[each.invocation].inserted for each in updates))
         units = (ELEMENTS,) if all(each.isascii() for each in texts if isinstance(each, str)) else TEXT_UNITS
         failures: list[tuple[Unit, list[tuple[Hashable, Operation]] | Surplus]] = []
         for edits, unit in product(self._readings, units):
             bounds = ListBounds(updates, self._reads[key], edits, unit, self._initial)
-            if self._is_initial_known:
+            if self._is_initial_known and updates:
                 bounds.replay()
             failure = bounds.find_missing(final) or (bounds.find_surplus(final) if self._is_initial_known else None)
             if not failure:

@@ -53,7 +53,7 @@ def _has_siblings(reads_and_writes: Sequence[Operation]) -> bool:
     arrays = [each.result for each in reads_and_writes if each.action in READS and isinstance(each.result, tuple)]
     written = [each.argument for each in reads_and_writes if each.action in WRITES] if arrays else []
     if not any(isinstance(each, tuple) for each in written):
-        return bool(written)
+        return bool(written) or () in arrays
     names = {*map(identity, written)}
     return any(identity(each) not in names and not names.isdisjoint(identities(each)) for each in arrays)
 
@@ -67,12 +67,15 @@ class MapOperations:
         updates: Both of them.
         reads: The reads of one key. A result is the tuple of the returned values, or null.
         has_siblings: Whether a read may return several values.
+        unreadable: The reads whose result is not one that the object can have. They are not among `reads`.
     """
 
     def __init__(self, history: History) -> None:
         self._history, operations = history, history.operations
         self._is_set = any(each.action == "contains" for each in operations)
         self._is_whole = self._is_set or _has_whole_reads(operations)
+        self.unreadable = [each for each in operations if not self._is_readable(each)]
+        operations = tuple(filter(self._is_readable, operations))
         if self._is_set:
             operations = tuple(map(_as_map_operation, operations))
         self.updates = [each for each in operations if each.action not in READS and each.outcome is not Kind.FAIL]
@@ -93,6 +96,19 @@ class MapOperations:
         if self._is_set:
             return (isinstance(initial, tuple) and identity(key) in identities(initial)) or None
         return initial.get(key_name(key)) if self._is_whole and isinstance(initial, Map) else None
+
+    def _is_readable(self, operation: Operation) -> bool:
+        """Return False for a membership test or a read of the whole object whose result has another form."""
+        result = operation.result
+        if operation.outcome is not Kind.OK or result is None:
+            return True
+        if operation.action == "contains":
+            return isinstance(result, bool)
+        if not self._is_whole or operation.action not in READS or operation.key is not None:
+            return True
+        if self._is_set or not isinstance(result, tuple):
+            return isinstance(result, tuple if self._is_set else Map)
+        return len({key_name(key) for key, _ in _pairs_of(result)}) == len(result)
 
     def _name(self, key: Value) -> Hashable:
         """Return the name of a key in a whole map. The names in a JSON object are strings."""
@@ -134,12 +150,14 @@ class MapOperations:
         elif isinstance(result, tuple) and self._is_set:
             pairs = [(each[0], (True,) * len(each)) for each in group_by(result, identity).values()]
         elif isinstance(result, tuple):
-            pairs = [
-                (each[0], each[1]) if isinstance(each, tuple) and len(each) == 2 else (each, each) for each in result
-            ]
+            pairs = _pairs_of(result)
         for key, _ in pairs:
             self._keys.setdefault(self._name(key), key)
         return {self._name(key): value for key, value in pairs}
+
+
+def _pairs_of(entries: tuple[Value, ...]) -> list[tuple[Value, Value]]:
+    return [(each[0], each[1]) if isinstance(each, tuple) and len(each) == 2 else (each, each) for each in entries]
 
 
 def _as_map_operation(operation: Operation) -> Operation:

@@ -18,6 +18,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from functools import cached_property
+from itertools import product, starmap
 from typing import Final
 
 from ...histories.event import Kind, Operation
@@ -93,9 +94,14 @@ class MapRecord:
         """Return an anomaly, the reason why the verdict is undecided, or None."""
         reason = self.quiescence.why_not_quiescent(self.operations.updates)
         anomaly = None if reason else self._find_divergence() or self._find_loss()
+        unreadable = (
+            f"not applicable: {each} has a result of another form than the other reads"
+            for each in self.operations.unreadable
+        )
         return (
             anomaly
             or (self._find_phantom() if self._is_initial_known else None)
+            or next(unreadable, "")
             or reason
             or why_unconfirmed(self.quiescence, self.operations.reads, self.operations.updates, _content)
             or None
@@ -139,17 +145,18 @@ class MapRecord:
     def _losses(self, key: Hashable, reads: Sequence[Operation]) -> Iterator[tuple[str, Operation, list[Operation]]]:
         """Yield what a final read of one key did wrong, with that read and the operations that prove it."""
         puts, deletes = self._puts_by_key.get(key, []), self._deletes.get(key, [])
-        removals = last_by_replica(each for each in deletes if each.result is not False)
-        for read in {_content(each): each for each in reads}.values():
+        # Equal reads have the same losses, unless an update lies between them.
+        for read in reads if key in self._late else {_content(each): each for each in reads}.values():
+            removals = last_by_replica(each for each in deletes if each.result is not False and each.precedes(read))
             if not values_of(read) and (proof := self._prove_presence(read, puts, deletes)):
                 why = "it was put after every delete of it" if deletes else "it was never deleted"
                 yield f"found nothing, although {why}", read, proof
             for value in values_of(read):
                 sources = self._puts.get((key, identity(value)), [])
-                may_be_initial = not self._is_initial_known or self._is_initial(read, value)
+                may_be_initial = self._may_be_initial(read, value)
                 sightings = () if may_be_initial else self._sightings[key, identity(value)].values()
                 proof = prove_removal(sources, removals, sightings)
-                if proof and all(each.precedes(read) for each in proof):
+                if proof:
                     yield f"returned {to_json(value)}, which was deleted", read, [*sources, *proof]
                 updates = (each for each in (*puts, *removals.values()) if each.precedes(read))
                 if may_be_initial and not sources and (update := next(updates, None)):
@@ -173,7 +180,7 @@ class MapRecord:
             proof: list[Operation] = []
             for name, value in values.items():
                 sources, seen = self._puts.get((key, name), []), self._sightings[key, name].get(replica)
-                is_put = seen is not None and self._is_initial_known and not self._is_initial(read, value)
+                is_put = seen is not None and not self._may_be_initial(read, value)
                 steps = prove_removal(sources, {replica: put}, [seen] if seen and is_put else [])
                 if not steps or name == identity(put.argument):
                     break
@@ -193,16 +200,22 @@ class MapRecord:
         for put in last_by_replica(each for each in puts if each.precedes(read)).values():
             if all(covers(put, each) for each in deletes):
                 return [*deletes, put]
-        for put in () if deletes else puts:
-            for seen in self._sightings.get(element_of(put), {}).values():
-                if not seen.precedes(put) and (seen.precedes(read) or identity(read.key) not in self._late):
-                    return [put, seen]
+        for pair, sources in group_by(puts, element_of).items():
+            if deletes and self._may_be_initial(read, sources[0].argument):
+                continue  # a read of the value does not show that a put took effect
+            for seen in self._sightings.get(pair, {}).values():
+                is_due = self.quiescence.binds(seen, read) or identity(read.key) not in self._late
+                if is_due and not seen.precedes(sources[0]) and all(starmap(covers, product(sources, deletes))):
+                    return [*deletes, sources[0], seen]
         return [read] if not deletes and self.operations.initial(read.key) is not None else []
 
     # --- every read
 
     def _is_initial(self, read: Operation, value: Value) -> bool:
         return bool(identity(value) == identity(self.operations.initial(read.key)))
+
+    def _may_be_initial(self, read: Operation, value: Value) -> bool:
+        return not self._is_initial_known or self._is_initial(read, value)
 
     def _find_phantom(self) -> Anomaly | None:
         wrong = [(read, *excess) for read in self._reads if (excess := self._find_excess(read))]

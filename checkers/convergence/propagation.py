@@ -85,7 +85,7 @@ class MergedEverywhere:
             for update in merged_updates(note):
                 first.setdefault(identity(update), (update, note))
         for name, (update, note) in first.items():
-            if note.time <= until_ns:
+            if note.time <= until_ns or name in acknowledged:
                 yield DueUpdate(update, note, acknowledged.get(name))
         for name, operation in acknowledged.items():
             if name not in first:

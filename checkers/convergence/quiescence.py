@@ -63,6 +63,10 @@ class Quiescence:
         """Return whether a read is final."""
         return operation in self.final_reads
 
+    def binds(self, read: Operation, final: Operation) -> bool:
+        """Return whether `final` must reflect a late update that `read` returned. Final reads may differ in those."""
+        return read.precedes(final) and not self.is_final(read)
+
     def successful_finals(self, reads: Sequence[Operation]) -> dict[Hashable, list[Operation]]:
         """Return the final reads that succeeded and carry information, by key."""
         is_null_informative = self._history.header.nil_read == "absent"

@@ -152,7 +152,7 @@ class RegisterRecord:
             final, write = unwritten.get(identity(seen.key)), self._source(seen)
             if final is None or write is None or identity(seen.result) == identity(final.result):
                 continue
-            if seen.precedes(final) or element_of(write) not in late:
+            if self.quiescence.binds(seen, final) or element_of(write) not in late:
                 lost.setdefault(identity(seen.key), (write, final, seen))
         if not lost:
             return None

@@ -5,6 +5,7 @@ Source: Shapiro et al., "A comprehensive study of convergent and commutative rep
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice, product
@@ -147,6 +148,9 @@ class MultiValue(CrdtSpecification):
         returned = {identity(value): value for value in result}
         if not completed and result == (None,):
             return None
+        written = Counter(identity(write.argument) for write in writes if write.action == self.write)
+        if any(count > max(1, written[value]) for value, count in Counter(map(identity, result)).items()):
+            return Anomaly("repeated-sibling", (f"{read}", "It returns a value more often than it was written"))
         current = self._surviving_writes(completed)
         missing = next((write for value, write in current.items() if value not in returned), None)
         extra = [value for value in returned if value not in current]

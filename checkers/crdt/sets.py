@@ -87,6 +87,8 @@ class SetSpecification(CrdtSpecification):
             if None not in cancelers:
                 why = self._explain_absent(adds.get(element, ()), cancelers)
                 return _anomaly("extra-element", read, f"It returns {to_json(value)}", *why)
+        if len(returned) < len(result):
+            return _anomaly("repeated-element", read, "It returns an element more than once")
         return None
 
     def _canceling(self, add: LocalOperation, removes: Iterable[LocalOperation]) -> Iterator[LocalOperation]:

@@ -50,6 +50,7 @@ def interpret_list(view: OperationView) -> KnownWorkload | None:
         return None
     requests = _requests(view, reads, {action: verb for action, verb in verbs.items() if verb})
     shown = {each for result in view.distinct_results(*reads) for each in elements_in(result)}
+    shown.difference_update(elements_in(view.header.initial))  # they say nothing about the form of the inserts
     form = _form_of(view.distinct_results(*reads), requests, shown)
     edits = _parse(requests, form)
     if not _is_list(requests, edits, shown, is_text=form.is_text, needs_place=not _is_no_set(view, reads, verbs)):
@@ -196,7 +197,7 @@ def _foreign_removals(edits: Edits, shown: set[Hashable]) -> list[int]:
 
 def _interpret_results(view: OperationView, requests: Sequence[_Request], edits: Edits, form: Form) -> _Removed:
     """Return what each delete removed, if its action returns that, and set the other results aside."""
-    inserted = _inserted(edits)
+    inserted = _inserted(edits).union(elements_in(view.header.initial))
     removed: _Removed = {}
     returns_list = any(  # then the results of deletes are probably the whole list as well
         each.verb == "insert"

@@ -31,6 +31,11 @@ class Counter(Kind):
                 raise malformed_note(run.trace[edit.at], "argument", "is not an integer")
             self._amounts.append(edit.argument)
 
+    @classmethod
+    def is_value(cls, value: Value) -> bool:
+        """Return whether the value is a number. Python would take true for 1."""
+        return type(value) in cls.types
+
     def canonical(self, value: Any) -> Hashable:
         """Return the number itself, so that 1 equals 1.0."""
         number: float = value
