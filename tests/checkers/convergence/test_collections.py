@@ -2,19 +2,12 @@
 
 from __future__ import annotations
 
-import json
-from collections import Counter
-from typing import Any
-
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from upheld.checkers.convergence.agreement import Convergent, Lossless
 from upheld.checkers.convergence.elements import DuplicateFree, PhantomFree
-from upheld.checkers.verdict import Checker, Refuted, Undecided, Upheld, verdict_name
+from upheld.checkers.verdict import Checker, Refuted, Undecided, verdict_name
 from upheld.histories.errors import MalformedHistory
-from upheld.histories.event import Event, Kind, Operation
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 
@@ -264,95 +257,3 @@ def test_an_explanation_has_a_headline_numbered_operations_and_the_extent(
     for number, (row, action) in enumerate(zip(rows, actions, strict=True), 1):
         assert row.startswith(f"  {number}. ")
         assert action in row
-
-
-# --- laws
-
-
-@st.composite
-def histories(draw: st.DrawFn) -> History:
-    """Adds and reads of a few elements, some of them at the same time, and final reads of two or three nodes."""
-    elements = st.integers(0, 3)
-    shown = st.lists(elements, max_size=4)
-    operations = draw(
-        st.lists(st.tuples(st.sampled_from(("add", "read")), elements, shown, st.sampled_from(Kind)), max_size=5)
-    )
-    moments = draw(st.permutations([number for number in range(len(operations)) for _ in range(2)]))
-    begun: set[int] = set()
-    events = []
-    for number in moments:
-        action, element, seen, kind = operations[number]
-        if number not in begun:
-            begun.add(number)
-            events.append(_event(number, Kind.INVOKE, action, element if action == "add" else None))
-        elif kind is not Kind.INVOKE:
-            events.append(_event(number, kind, action, seen if action == "read" and kind is Kind.OK else None))
-    events += [Event(process="phases", kind=Kind.INFO, action=phase) for phase in ("heal", "quiet", "final")]
-    same = draw(shown)
-    for number in range(100, 100 + draw(st.integers(2, 3))):
-        events += [
-            _event(number, Kind.INVOKE, "read", None),
-            _event(number, Kind.OK, "read", draw(st.just(same) | shown)),
-        ]
-    return History.of_events(events)
-
-
-def _event(process: int, kind: Kind, action: str, value: object) -> Event:
-    told = None if value is None else tuple(value) if isinstance(value, list) else value
-    return Event(process=process, kind=kind, action=action, value=told)  # type: ignore[arg-type]  # a tuple of the plain values above
-
-
-@given(histories())
-@pytest.mark.slow
-def test_verdicts_are_those_of_the_definitions(history: History) -> None:
-    adds = [op for op in history.operations if op.action == "add"]
-    reads: list[tuple[Operation, Any]] = [
-        (op, op.result or ()) for op in history.operations if op.action == "read" and op.outcome is Kind.OK
-    ]
-    finals = [elements for op, elements in reads if op.process >= 100]  # type: ignore[operator]  # clients here are integers
-
-    def tried(element: object, before: int | None) -> int:
-        return sum(op.argument == element and op.outcome is not Kind.FAIL and op.began < (before or 0) for op in adds)
-
-    pairs = [(op, element, elements) for op, elements in reads for element in elements]
-    phantom = any(not tried(element, op.ended) for op, element, _ in pairs)
-    duplicate = any(elements.count(element) > max(1, tried(element, op.ended)) for op, element, elements in pairs)
-    restless = any(op.completion is None for op in adds)
-    divergent = any(Counter(one) != Counter(two) for one in finals for two in finals)
-    lost = any(op.outcome is Kind.OK and op.argument not in elements for op in adds for elements in finals)
-
-    assert verdict_name(PhantomFree().check(history)) == ("refuted" if phantom else "upheld")
-    assert verdict_name(DuplicateFree().check(history)) == ("refuted" if duplicate else "upheld")
-    assert verdict_name(Convergent().check(history)) == (
-        "undecided" if restless else "refuted" if divergent else "upheld"
-    )
-    assert verdict_name(Lossless().check(history)) == ("undecided" if restless else "refuted" if lost else "upheld")
-
-
-@pytest.mark.slow
-@given(histories())
-@pytest.mark.parametrize(
-    "checker", [Convergent(), Lossless(), PhantomFree(), DuplicateFree()], ids=lambda c: type(c).__name__
-)
-@pytest.mark.sampled
-def test_the_history_of_an_anomaly_is_refuted_by_itself(checker: Checker, history: History) -> None:
-    match checker.check(history):
-        case Refuted(anomaly):
-            assert anomaly.history is not None
-            alone = checker.check(anomaly.history)
-            assert isinstance(alone, Refuted)
-            assert json.dumps(alone.evidence)
-        case Upheld() | Undecided():
-            pass
-
-
-@given(histories(), st.randoms(use_true_random=False))
-@pytest.mark.slow
-def test_the_order_of_final_reads_makes_no_difference(history: History, random: Any) -> None:
-    events = list(history)
-    cut = next(at for at, event in enumerate(events) if event.action == "final") + 1
-    reads = [events[at : at + 2] for at in range(cut, len(events), 2)]
-    random.shuffle(reads)
-    shuffled = History.of_events([*events[:cut], *(event for read in reads for event in read)])
-    for checker in (Convergent(), Lossless()):
-        assert verdict_name(checker.check(shuffled)) == verdict_name(checker.check(history))

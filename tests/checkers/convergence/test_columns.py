@@ -6,8 +6,6 @@ from random import Random
 from typing import Any
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from upheld.checkers.convergence import decision
 from upheld.checkers.convergence.columns import check_converged
@@ -73,10 +71,12 @@ def slowly(history: History) -> Verdict:
         return decide(history, [VISIBILITY])[VISIBILITY]
 
 
-@given(st.integers(0, 2**32), st.sampled_from((0.0, 0.02, 0.2)))
-@pytest.mark.slow
-def test_the_fast_way_upholds_what_the_general_one_does(seed: int, mishap: float) -> None:
-    history = history_of(Random(seed), mishap)
+def test_the_fast_way_upholds_what_the_general_one_does(seeds) -> None:
+    for seed in seeds(150):
+        assert_same_verdict(history_of(Random(seed), (0.0, 0.02, 0.05, 0.2)[seed % 4]))
+
+
+def assert_same_verdict(history: History) -> None:
     one, other = decide(history, [VISIBILITY])[VISIBILITY], slowly(history)
     assert describe(one) == describe(other)
     if isinstance(one, Upheld) and isinstance(other, Upheld):

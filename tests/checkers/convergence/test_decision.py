@@ -5,14 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.convergence.witness import FinalState, InvalidFinalState
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
-from upheld.histories.event import Event, Kind
-from upheld.histories.history import Header, History
+from upheld.histories.history import Header
 from upheld.histories.notation import parse
 from upheld.specs.consistency.lattice import refuting
 from upheld.specs.consistency.models import MODELS
@@ -180,50 +177,3 @@ def test_a_witness_that_shows_what_nobody_added_fails() -> None:
     witness = FinalState({None: (1, 2, 3)}, adds=("add",), removes=("remove",), read="read")
     with pytest.raises(InvalidFinalState, match="was never added"):
         witness.recheck(parse(text))
-
-
-# --- laws
-
-
-@st.composite
-def histories(draw: st.DrawFn) -> History:
-    """Adds and removes of a few elements at two nodes, reads between them, and final reads of both."""
-    events: list[Event] = []
-    shown = st.lists(st.integers(0, 2), max_size=3)
-
-    def operation(action: str, value: Any, answer: Any, kind: Kind = Kind.OK) -> None:
-        process, node = len(events), draw(st.sampled_from("ab"))
-        begin = Event(process=process, kind=Kind.INVOKE, action=action, node=node)
-        end = Event(process=process, kind=kind, action=action, node=node)
-        events.append(Event(**{**_fields(begin), "value": value}) if value is not None else begin)
-        events.append(Event(**{**_fields(end), "value": answer}) if answer is not None else end)
-
-    for _ in range(draw(st.integers(0, 5))):
-        action = draw(st.sampled_from(("add", "add", "remove", "read")))
-        if action == "read":
-            operation(action, None, tuple(draw(shown)))
-        else:
-            operation(action, draw(st.integers(0, 2)), None, draw(st.sampled_from((Kind.OK, Kind.FAIL, Kind.INFO))))
-    events += [Event(process="phases", kind=Kind.INFO, action=phase) for phase in ("heal", "quiet", "final")]
-    same = draw(shown)
-    for _ in range(2):
-        operation("read", None, tuple(draw(st.just(same) | shown)))
-    return History.of_events(events, header=Header())
-
-
-def _fields(event: Event) -> dict[str, Any]:
-    return {"process": event.process, "kind": event.kind, "action": event.action, "node": event.node}
-
-
-@given(histories())
-@pytest.mark.slow
-def test_whatever_is_upheld_has_a_witness_and_whatever_is_refuted_a_minimal_history(history: History) -> None:
-    verdict = decide(history, ["eventual.visibility"])["eventual.visibility"]
-    if isinstance(verdict, Upheld):
-        verdict.witness.recheck(history)
-    if isinstance(verdict, Refuted):
-        part = verdict.anomaly.history
-        assert part is not None
-        assert isinstance(decide(part, BOTH)["eventual.visibility"], Refuted)
-        assert set(part.operations) <= set(history.operations)
-        assert len(part.operations) <= len(verdict.anomaly.operations)

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
+from random import Random
 from typing import TypeAlias
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from upheld.checkers.convergence.eventual import Delivered, missing_at_heal
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict
@@ -159,7 +158,7 @@ def test_upheld_says_how_long_it_took() -> None:
     ("notes", "missing"),
     [
         (ONCE, 1),
-        ((*ONCE, shown(99, "n2", "a")), 0),
+        ((*ONCE, shown(HEAL, "n2", "a")), 0),
         ((*ONCE, shown(101, "n2", "a")), 1),
         ((*ONCE, shown(20, "n2", "a"), (30, "n2", "crash", ""), (31, "n2", "restart", "")), 1),
     ],
@@ -168,23 +167,49 @@ def test_what_is_missing_at_the_heal(notes: tuple[Told, ...], missing: int) -> N
     assert missing_at_heal(evidence(*notes, acknowledged={"a": 15}), ("add",)) == missing
 
 
-@given(
-    st.lists(st.tuples(st.integers(0, END), st.sampled_from(("n1", "n2")), st.sampled_from("ab")), max_size=6),
-    st.dictionaries(st.sampled_from("ab"), st.integers(0, END), min_size=1),
+def test_verdicts_are_those_of_the_definition(seeds) -> None:
+    moments = (
+        10,
+        HEAL,
+        HEAL + BOUND,
+        HEAL + BOUND + 1,
+        END - BOUND - 1,
+        END - BOUND,
+        END - STILL,
+        END - STILL + 1,
+        END,
+    )
+    for seed in seeds(600):
+        rng = Random(seed)
+        acknowledged = {text: rng.choice(moments) for text in rng.choice(("a", "ab"))}
+        deadlines = {(node, text): max(HEAL, at) + BOUND for text, at in acknowledged.items() for node in ("n1", "n2")}
+        showings = [(rng.choice((10, rng.choice(moments))), *rng.choice([*deadlines])) for _ in range(rng.randrange(8))]
+        first = {(node, text): time for time, node, text in sorted(showings, reverse=True)}
+        is_late = any(time > deadlines[place] for place, time in first.items())
+        is_missing = any(place not in first and deadline < END for place, deadline in deadlines.items())
+        is_still = all(END - time >= STILL for time, _, _ in showings)
+        expected = "upheld" if first.keys() == deadlines.keys() else "undecided"
+        if is_missing and is_still:
+            expected = "stuck"
+        elif is_late:
+            expected = "late"
+        notes = [posted(0, "n1", "a"), posted(0, "n2", "b"), *(shown(*each) for each in showings)]
+        assert kind_of(JUDGE(evidence(*notes, acknowledged=acknowledged))) == expected, seed
+
+
+@pytest.mark.parametrize(
+    ("node", "invoked", "notes", "expected"),
+    [
+        pytest.param("n1", END - 1, (), "undecided", id="invoked before the final phase"),
+        pytest.param("n1", END, (), "upheld", id="invoked in the final phase"),
+        pytest.param("n2", 20, (), "stuck", id="acknowledged by a live node"),
+        pytest.param("n2", 20, ((30, "n2", "crash", ""),), "upheld", id="acknowledged by a dead node"),
+    ],
 )
-def test_verdicts_are_those_of_the_definition(
-    showings: list[tuple[int, str, str]], acknowledged: dict[str, int | None]
-) -> None:
-    notes = [posted(0, "n1", "a"), posted(0, "n2", "b"), *(shown(*showing) for showing in showings)]
-    seen = evidence(*notes, acknowledged=acknowledged)
-    dues = [(node, text, max(HEAL, at or 0) + BOUND) for text, at in acknowledged.items() for node in ("n1", "n2")]
-    first = {
-        (node, text): min([time for time, *place in showings if place == [node, text]], default=None)
-        for node, text, _ in dues
-    }
-    late = any((first[node, text] or 0) > deadline for node, text, deadline in dues)
-    missing = any(first[node, text] is None and deadline < END for node, text, deadline in dues)
-    still = END - max([0, *(time for time, _, _ in showings)]) >= STILL
-    is_open = not dues or any(first[node, text] is None for node, text, _ in dues)
-    expected = "stuck" if missing and still else "late" if late else "undecided" if is_open else "upheld"
-    assert kind_of(JUDGE(seen)) == expected
+def test_some_acknowledged_messages_are_exempt(node, invoked, notes, expected) -> None:
+    run = evidence(*ONCE, shown(20, "n2", "a"), *notes, acknowledged={"a": 15})
+    add = [
+        Event(process=9, kind=Kind.INVOKE, action="add", value="b", node=node, time=invoked),
+        Event(process=9, kind=Kind.OK, action="add", node=node, time=invoked),
+    ]
+    assert kind_of(JUDGE(Evidence(History.of_events([*run.history, *add]), run.trace))) == expected

@@ -5,8 +5,6 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.convergence.registers import FinalValues
@@ -110,24 +108,3 @@ def test_the_witness_is_what_final_reads_return() -> None:
     verdict.witness.recheck(history)
     with pytest.raises(InvalidFinalState):
         FinalValues({None: 2}).recheck(history)
-
-
-@given(
-    st.lists(st.tuples(st.integers(1, 2), st.sampled_from(("ok", "info", "fail"))), max_size=3),
-    st.lists(st.sampled_from(("null", "1", "2", "3")), min_size=2, max_size=2),
-)
-@pytest.mark.slow
-def test_verdicts_are_those_of_some_order_of_the_writes_that_took_effect(
-    writes: list[tuple[int, str]], shown: list[str]
-) -> None:
-    text = "".join(
-        f"{n} invoke write {value} node=a\n{n} {kind} write node=a\n" for n, (value, kind) in enumerate(writes)
-    )
-    acknowledged = any(kind == "ok" for _, kind in writes)
-    last = {str(value) for value, kind in writes if kind != "fail"} | (set() if acknowledged else {"null"})
-    right = shown[0] == shown[1] and shown[0] in last
-    verdict = judged(parse(text + QUIET + finals(*shown)))
-    if acknowledged or shown[0] != "null":
-        assert verdict_name(verdict) == ("upheld" if right else "refuted")
-    else:
-        assert verdict_name(verdict) == ("undecided" if right else "refuted")

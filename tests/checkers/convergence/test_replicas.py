@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from itertools import combinations
+from random import Random
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from upheld.checkers.convergence.propagation import MergedEverywhere, WithinSomeBound
 from upheld.checkers.convergence.states import StronglyConvergent, UpdateTracker
@@ -88,17 +88,24 @@ def test_updates_that_are_no_array_are_malformed() -> None:
         StronglyConvergent().check(Trace([Note(1, "a", "merged", ("x",))]))
 
 
-@given(st.lists(st.tuples(st.sampled_from("ab"), st.sampled_from("xyz"), st.integers(0, 1)), max_size=8))
-def test_it_is_the_comparison_of_each_two_states(told: list[tuple[str, str, int]]) -> None:
-    notes, sets, seen = [], {"a": frozenset[str](), "b": frozenset[str]()}, []
-    for time, (node, update, digest) in enumerate(told):
-        notes += [merged(time, node, update), state(time, node, str(digest))]
-        sets[node] |= {update}
-        seen.append((sets[node], digest))
-    differ = any(one[0] == two[0] and one[1] != two[1] for one in seen for two in seen)
-    compared = len({updates for updates, _ in seen}) < len(seen)
-    verdict = StronglyConvergent().check(Trace(notes))
-    assert verdict_name(verdict) == ("refuted" if differ else "upheld" if compared else "undecided")
+def test_it_is_the_comparison_of_each_two_states(seeds) -> None:
+    for seed in seeds(300):
+        rng = Random(seed)
+        notes, seen = [], []
+        has = {"a": frozenset(), "b": frozenset()}
+        for time in range(rng.randrange(8)):
+            node = rng.choice("ab")
+            if rng.random() < 0.15:
+                notes.append(Note(time, node, "restart", ()))
+                has[node] = frozenset()
+            updates = "".join(rng.choices("xyz", k=rng.randrange(3)))
+            has[node] |= {*updates}
+            digest = "".join(sorted(has[node])) if rng.random() < 0.85 else "wrong"
+            notes += [merged(time, node, updates), state(time, node, digest)]
+            seen.append((has[node], digest))
+        are_equal = {one[1] == other[1] for one, other in combinations(seen, 2) if one[0] == other[0]}
+        expected = "refuted" if False in are_equal else "upheld" if are_equal else "undecided"
+        assert verdict_name(StronglyConvergent().check(Trace(notes))) == expected, seed
 
 
 @pytest.mark.slow
@@ -174,6 +181,29 @@ def test_every_update_everywhere(notes: tuple[Note, ...], expected: str) -> None
     assert kind_of(everywhere(*notes)) == expected
 
 
+def test_what_is_due_everywhere_is_what_the_definition_says(seeds) -> None:
+    heal, quiet, final = 10, 50, 90
+    for seed in seeds(600):
+        rng = Random(seed)
+        acknowledged = rng.choice((5, quiet, quiet + 1))
+        acknowledging, dead = rng.choice("abc"), rng.choice(("", "c"))
+        times = {node: rng.choice((1, 20, quiet, quiet + 1, final, final + 1)) for node in "abc" if node != dead}
+        bound = rng.choice((0, 0, final - quiet, final - quiet + 1, final - heal, final - heal + 1))
+        notes = [merged(0, node, "y") for node in "abc"] + [merged(time, node, "x") for node, time in times.items()]
+        if dead:
+            notes += [merged(1, dead, "x"), Note(2, dead, "crash", ("",))]
+        text = f'0 invoke add "x" node={acknowledging} time=0\n0 ok add time={acknowledged}\n{PHASES}'
+        trace = Trace(sorted(notes, key=lambda note: note.time), nodes=tuple("abc"))
+
+        first = min(times.values())
+        is_due = first <= quiet or (acknowledged <= quiet and acknowledging != dead)
+        since = max(heal, first) if first <= final else heal
+        expected = "upheld"
+        if is_due and max(times.values()) > final:
+            expected = "missing-update" if since + bound <= final else "undecided"
+        assert kind_of(MergedEverywhere(bound_ns=bound)(Evidence(parse(text), trace))) == expected, seed
+
+
 def test_the_bound_is_over_before_anything_is_missing() -> None:
     notes = (merged(1, "a", "x"), merged(30, "a", "y"), merged(40, "b", "x"))
     evidence = Evidence(parse(ADDED + PHASES), Trace(notes, nodes=("a", "b")))
@@ -200,6 +230,7 @@ def test_quiescence_is_declared_and_checked() -> None:
     undeclared = everywhere(*notes, text=ADDED)
     assert isinstance(undeclared, Undecided)
     assert "there is no phase 'heal'" in undeclared.reason
+    assert kind_of(everywhere(*notes, text=ADDED + PHASES + "nemesis info kill time=95\n")) == "undecided"
     timeless = everywhere(*notes, text=ADDED + "phases info heal\nphases info quiet\nphases info final\n")
     assert isinstance(timeless, Undecided)
     assert "no times" in timeless.reason

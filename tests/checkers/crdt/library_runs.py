@@ -69,6 +69,13 @@ class Cluster:
         self.note(node, "received", [name], ())
         self.show(node)
 
+    def offer(self, node: str, name: str) -> None:
+        """Deliver an update or not, as when a state may have included it. A restart forgets it."""
+        if self.rng.random() < 0.5:
+            self.replicas[node].apply(self.updates[name])
+        self.note(node, "received", [], [name])
+        self.show(node)
+
     def draw(self, node: str) -> tuple[str, Any, Any]:
         rng, value = self.rng, self.values[node]
         deletes = bool(value) and rng.random() < 0.3
@@ -90,8 +97,11 @@ class Cluster:
         self.cursors[node] = index + rng.choice((len(typed), len(typed), 0))
         return "insert", index, "".join(typed) if self.kind == "text" else tuple(typed)
 
-    def run(self, edits: int, *, causal: bool) -> Evidence:
-        """Make the edits with deliveries, duplicates and restarts between them, then deliver everything."""
+    def run(self, edits: int, *, causal: bool, doubt: float = 0) -> Evidence:
+        """Make the edits with deliveries, duplicates and restarts between them, then deliver everything.
+
+        `doubt` is the share of the deliveries of which the notes say only that they may have happened.
+        """
         rng, nodes, rate = self.rng, list(self.logs), self.rng.choice((0.4, 0.6, 0.75))
         while len(self.updates) < edits:
             node, other = rng.sample(nodes, 2)
@@ -102,6 +112,8 @@ class Cluster:
                 self.start(node)
             elif rng.random() < 0.1 and self.logs[node]:
                 self.deliver(node, rng.choice(list(self.logs[node])))
+            elif missing and doubt and rng.random() < doubt:
+                self.offer(node, rng.choice(missing))
             elif missing:
                 self.deliver(node, missing[0] if causal else rng.choice(missing))
         for node in nodes:

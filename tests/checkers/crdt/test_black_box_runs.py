@@ -88,6 +88,11 @@ CASES = {
     "own edit held back": (ExactlyOnce, "counter", TWO_ADDS + "b gets 2 -> 0; b add 9 -> 0", "wrong-sum"),
     "huge amounts": (ExactlyOnce, "counter", "a add 7 -> 7; a add 9999993 -> 1e7; b gets 2 -> 8", "wrong-sum"),
     "not a number": (Converges, "counter", 'a add 1 -> "1"', "wrong-type"),
+    "true is no number": (ExactlyOnce, "counter", "a add 1 -> true", "wrong-type"),
+    "a fraction": (ExactlyOnce, "counter", TWO_ADDS + "b gets 2 -> 2.5", "wrong-sum"),
+    "siblings that are no array": (ExactlyOnce, "mv-map", 'a put "x" 1 -> {"x":[1],"y":""}', "wrong-type"),
+    "null before the first write": (ExactlyOnce, "mv-register", "a gets -> [null]; a write 1 -> [1]", "upheld"),
+    "a replica is down at the end": (Converges, "counter", TWO_ADDS + "b gets 2 -> 0; c gets 2 -> 2; a restarts", "vacuous"),
     "edit releases": (LocalEffect, "counter", TWO_ADDS + "b gets 2 -> 0; b add 9 -> 11", "upheld"),
     "nothing to release": (LocalEffect, "counter", TWO_ADDS + "b gets 1 -> 1; b add 9 -> 12", "wrong-local-effect"),
     "edit releases text": (LocalEffect, "text", TYPED + 'b gets 2 -> ""; b insert 0 "z" -> "zy"', "upheld"),
@@ -119,6 +124,26 @@ def test_verdict(checker, kind, script, expected):
     assert outcome(checker(kind), kind, script) == expected
 
 
+TWO_REMOVES = "c gets -> []; a add 1 -> [1]; b gets 1 -> [1]; a remove 1 -> []; b remove 1 -> []; a add 1 -> [1]; b add 1 -> [1]; "
+
+
+@pytest.mark.parametrize(
+    ("policy", "script", "expected"),
+    [
+        ("remove-wins", TWO_REMOVES + "a gets 3 5 -> []; b gets 2 4 -> []", "upheld"),
+        ("remove-wins", TWO_REMOVES + "a gets 3 5 -> [1]; b gets 2 4 -> [1]", "upheld"),
+        ("remove-wins", TWO_REMOVES + "a gets 3 5 -> []; b gets 2 4 -> [1]", "violated-set-policy"),
+        (
+            "two-phase",
+            "a add 1 -> [1]; b gets 1 -> [1]; b remove 1 -> []; a add 1 -> [1]; c gets 1 3? -> []",
+            "violated-set-policy",
+        ),
+    ],
+)
+def test_a_set_follows_one_rule_of_its_policy(policy, script, expected):
+    assert outcome(MatchesKind("set", policy), "set", script) == expected
+
+
 def test_the_add_of_a_present_element_may_lose_unless_the_policy_is_add_wins():
     script = "a add 1 -> [1]; b gets 1 -> [1]; a add 1 -> [1]; b remove 1 -> []; a gets 3 -> []"
     assert outcome(MatchesKind("set"), "set", script) == "upheld"
@@ -126,6 +151,21 @@ def test_the_add_of_a_present_element_may_lose_unless_the_policy_is_add_wins():
 
 
 BACKWARD = 'a insert 0 "y" -> "y"; a insert 0 "x" -> "xy"; b insert 0 "p" -> "p"; b gets 1 2 -> "xpy"'
+SEEN_BEFORE = (
+    'a insert 0 "x" -> "x"; b insert 0 "p" -> "p"; a gets 2 -> "px"; a insert 2 "y" -> "pxy"; b gets 1 3 -> "xpy"'
+)
+APART = (
+    'a insert 0 "w" -> "w"; a delete 0 0 -> "w"; a insert 0 "x" -> "xw"; a insert 2 "y" -> "xwy"; '
+    'b insert 0 "p" -> "p"; b gets 1 2 3 4 -> "xpwy"'
+)
+ELSEWHERE = 'c insert 0 "w" -> "w"; a gets 1 -> "w"; a insert 1 "x" -> "wx"; b insert 0 "p" -> "p"; '
+AFTER_A_DELETE = ELSEWHERE + 'c delete 0 1 -> ""; a gets 4 -> "x"; a insert 1 "y" -> "xy"; a gets 3 -> "xpy"'
+AFTER_AN_INSERT = ELSEWHERE + 'c insert 0 "v" -> "vw"; a gets 4 -> "vwx"; a insert 3 "y" -> "vwxy"; a gets 3 -> "vwxpy"'
+AFTER_A_RESTART = ELSEWHERE + 'a restarts; a gets 1 2 -> "wx"; a insert 2 "y" -> "wxy"; a gets 3 -> "wxpy"'
+DELETED_FIRST = 'c insert 0 "w" -> "w"; c delete 0 1 -> ""; b insert 0 "p" -> "p"; '
+DELETE_SEEN = DELETED_FIRST + 'a gets 1 2 -> ""; a insert 0 "x" -> "x"; a gets 1 -> "x"; '
+DELETE_HELD = DELETED_FIRST + 'a gets 2 -> ""; a insert 0 "x" -> "x"; '
+THEN_SPLIT = 'a insert 1 "y" -> "xy"; a gets 1 3 -> "xpy"'
 FORCED = (
     'a insert 0 "y" -> "y"; b insert 0 "p" -> "p"; c insert 0 "w" -> "w"; a gets 3 -> "wy"; a insert 1 "x" -> "wxy"; '
     'a gets 2 -> "wxpy"'
@@ -139,6 +179,23 @@ FORCED = (
         pytest.param(TYPED + 'b insert 0 "pq" -> "pq"; b gets 1 2 -> "xpyq"', False, "interleaved-runs", id="mixed"),
         pytest.param(TYPED + 'b insert 0 "pq" -> "pq"; b gets 1 2 -> "xpqy"', False, "interleaved-runs", id="split"),
         pytest.param(TYPED + 'b gets 1 -> "x"; b insert 1 "p" -> "xp"; b gets 2 -> "xpy"', False, "vacuous", id="seen"),
+        pytest.param(
+            'a insert 0 "xy" -> "xy"; b insert 0 "p" -> "p"; b gets 1 -> "xpy"',
+            False,
+            "interleaved-runs",
+            id="one edit",
+        ),
+        pytest.param(TYPED + 'b insert 0 "p" -> "p"; b gets 1 2 -> 7', False, "wrong-type", id="no text"),
+        pytest.param(TYPED + 'b insert 0 "x" -> "x"; b gets 1 2 -> "xxy"', False, "vacuous", id="equal elements"),
+        pytest.param(TYPED + 'b gets 1 2 -> "x?y"', False, "vacuous", id="a foreign element"),
+        pytest.param(SEEN_BEFORE, False, "vacuous", id="the typist had seen it"),
+        pytest.param(APART, False, "vacuous", id="typed at different places"),
+        pytest.param(AFTER_A_DELETE, False, "vacuous", id="a delete arrived between the edits"),
+        pytest.param(AFTER_AN_INSERT, False, "interleaved-runs", id="an insertion arrived between the edits"),
+        pytest.param(AFTER_A_RESTART, False, "vacuous", id="a restart between the edits"),
+        pytest.param(DELETE_SEEN + THEN_SPLIT, False, "interleaved-runs", id="a delete was visible before the run"),
+        pytest.param(DELETE_HELD + THEN_SPLIT, False, "interleaved-runs", id="a delete stays held back"),
+        pytest.param(DELETE_HELD + 'a gets 1 -> "x"; ' + THEN_SPLIT, False, "vacuous", id="a delete is released"),
         pytest.param(BACKWARD, False, "vacuous", id="backward, by default"),
         pytest.param(BACKWARD, True, "interleaved-runs", id="backward"),
         pytest.param(FORCED, True, "vacuous", id="backward, but after different elements"),

@@ -7,8 +7,6 @@ from itertools import product
 from typing import Any
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from upheld.checkers.crdt.laws import _combinations, merge_is_a_join, updates_inflate
 from upheld.checkers.verdict import Refuted, Undecided, Upheld
@@ -91,11 +89,9 @@ def test_every_update_goes_up() -> None:
     assert verdict.anomaly.kind == "not-inflationary-update"
 
 
-@given(st.integers(1, 6), st.integers(1, 3), st.integers(1, 40))
-def test_samples_are_different_combinations_and_all_of_them_where_they_are_few(
-    many: int, arity: int, tries: int
-) -> None:
-    everything = list(product(range(many), repeat=arity))
-    found = list(_combinations(many, arity, tries))
-    assert len(set(found)) == len(found) == min(tries, len(everything))
-    assert set(found) <= set(everything)
+def test_samples_are_different_combinations_and_all_of_them_where_they_are_few() -> None:
+    for many, arity, tries in product(range(1, 7), range(1, 4), range(1, 41)):
+        everything = list(product(range(many), repeat=arity))
+        found = list(_combinations(many, arity, tries))
+        assert len(set(found)) == len(found) == min(tries, len(everything))
+        assert set(found) <= set(everything)

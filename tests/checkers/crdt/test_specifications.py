@@ -128,6 +128,8 @@ SETS: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
         (ADD, update("b", "add", 1), update("x", "remove", 1, saw="a"), read((1,), "abx")),
         "upheld",
     ),
+    "an element twice": ((ADD, read((1, 1), "a")), "repeated-element"),
+    "no array": ((ADD, read("unavailable")), "undecided"),
     "true and 1 are two elements": ((ADD, read((True,), "a")), "missing-element"),
 }
 
@@ -246,6 +248,9 @@ MANY: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
     "the later one was not seen": ((A, OVER_A, read(("A",), "a")), "upheld"),
     "what nobody wrote": ((A, read(("A", "Z"), "a")), "stale-sibling"),
     "null before the first write": ((A, read((None,))), "upheld"),
+    "a value more often than it was written": ((A, read(("A", "A"), "a")), "repeated-sibling"),
+    "a value as often as it was written": ((A, update("b", "write", "A"), read(("A", "A"), "ab")), "upheld"),
+    "no array": ((A, read("unavailable")), "undecided"),
     "null after it": ((A, read((None, "A"), "a")), "stale-sibling"),
 }
 
@@ -290,6 +295,8 @@ MAPS: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
     "overwritten": ((put("a", "x", 1), put("b", "x", 2, "a"), read(Map({"x": (1, 2)}), "ab")), "stale-sibling"),
     "a key that nobody put": ((put("a", "x", 1), read(Map({"x": (1,), "z": (3,)}), "a")), "stale-sibling"),
     "no map": ((put("a", "x", 1), read((1,), "a")), "undecided"),
+    "one read is no map": ((put("a", "x", 1), read(7), read(Map({"x": (1,)}), "a", "s")), "undecided"),
+    "one key has no array": ((put("a", "x", 1), put("b", "y", 2), read(Map({"x": (1,), "y": 2}), "ab")), "undecided"),
 }
 
 
@@ -354,6 +361,7 @@ LISTS: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
     ),
     "what was deleted": ((X, update("d", "delete", "x", saw="x"), read(("x",), "xd")), "extra-element"),
     "twice": ((X, read(("x", "x"), "x")), "repeated-element"),
+    "no array": ((X, read("unavailable")), "undecided"),
     "not seen": ((X, read(("x",))), "extra-element"),
     "seen, and not there": ((X, read((), "x")), "missing-element"),
     "inserted twice": ((X, update("w", "insert", "x"), read(("x",), "xw")), "undecided"),

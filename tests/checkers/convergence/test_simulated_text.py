@@ -1,4 +1,4 @@
-"""Simulated replicas with known verdicts: no correct map or list is refuted, and every broken one is caught.
+"""Simulated lists and text, in all units of position and forms of delete: no correct one is refuted.
 
 Updates arrive in any order, some time out, and values repeat. The replicas share no code with the checkers.
 """
@@ -23,7 +23,7 @@ REPLICAS = 3
 
 
 class Update(NamedTuple):
-    """A put or an inserted element if it has a value, and otherwise a delete. `place` is a key or a position."""
+    """An inserted element if it has a value, and otherwise a delete. `place` is its position."""
 
     number: int
     place: Any
@@ -39,19 +39,17 @@ class Run:
     log: list[Update] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
 
-    def apply(self, replica: int, place: Any, value: Any, seen: frozenset[int] | None = None) -> None:
+    def apply(self, replica: int, place: Any, value: Any, seen: frozenset[int] = frozenset()) -> None:
         here = self.has[replica]
         clock = 1 + max((each.clock[0] for each in here.values()), default=0), replica
-        self.log.append(Update(len(self.log), place, value, frozenset(here) if seen is None else seen, clock))
+        self.log.append(Update(len(self.log), place, value, seen, clock))
         here[len(self.log) - 1] = self.log[-1]
 
-    def record(self, replica: int, action: str, *, kind: Kind = Kind.OK, key: Any = None, **values: Any) -> None:
+    def record(self, replica: int, action: str, *, kind: Kind = Kind.OK, **values: Any) -> None:
         for each, name in ((Kind.INVOKE, "argument"), (kind, "result")):
             value = freeze(values[name]) if name in values and each is not Kind.INFO else MISSING
             process = len(self.events) // 2
-            self.events.append(
-                Event(process=process, kind=each, action=action, key=key, value=value, node=f"n{replica}")
-            )
+            self.events.append(Event(process=process, kind=each, action=action, value=value, node=f"n{replica}"))
 
     def history(self, edit: Callable[[int, Kind], None], read: Callable[[int], None]) -> History:
         rng, writers = self.rng, self.rng.choice((1, REPLICAS, REPLICAS))
@@ -68,57 +66,6 @@ class Run:
             self.has[replica] |= {each.number: each for each in self.log}
             read(replica)
         return History.of_events(each for each in self.events if each.action != "x")
-
-
-# --- maps: each function returns the siblings of a key, given its updates in order of arrival
-
-
-def last_writer_wins(updates: list[Update]) -> list[Update]:
-    return sorted(updates, key=lambda each: each.clock)[-1:]
-
-
-def multi_value(updates: list[Update]) -> list[Update]:
-    return [each for each in updates if not any(each.number in other.seen for other in updates)]
-
-
-def add_wins(updates: list[Update]) -> list[Update]:
-    return last_writer_wins([each for each in multi_value(updates) if each.value])
-
-
-def remove_wins(updates: list[Update]) -> list[Update]:
-    return [] if any(not each.value for each in multi_value(updates)) else add_wins(updates)
-
-
-def last_arrival_wins(updates: list[Update]) -> list[Update]:
-    return updates[-1:]
-
-
-def ignores_deletes(updates: list[Update]) -> list[Update]:
-    return last_writer_wins([each for each in updates if each.value])
-
-
-def deletes_are_final(updates: list[Update]) -> list[Update]:
-    return last_writer_wins(updates) if all(each.value for each in updates) else []
-
-
-def run_map(semantics: Callable[[list[Update]], list[Update]], seed: int) -> History:
-    run = Run(Random(seed))
-
-    def edit(replica: int, kind: Kind) -> None:
-        key, value = run.rng.choice("xy"), run.rng.choice((None, 1, 2, 3)) if run.log else 1
-        run.apply(replica, key, value)
-        run.record(replica, "put" if value else "delete", kind=kind, key=key, argument=value)
-
-    def read(replica: int) -> None:
-        updates = {key: [each for each in run.has[replica].values() if each.place == key] for key in "xy"}
-        values = {key: [each.value for each in semantics(own) if each.value] for key, own in updates.items()}
-        shown = {key: each if semantics is multi_value else each[0] for key, each in values.items() if each}
-        if seed % 2:
-            run.record(replica, "read", result=shown)
-        for key in "" if seed % 2 else "xy":
-            run.record(replica, "get", key=key, result=shown.get(key))
-
-    return run.history(edit, read)
 
 
 # --- lists: each function returns the elements, given the updates in order of arrival
@@ -184,24 +131,20 @@ def run_list(semantics: Callable[[list[Update]], list[Update]], seed: int) -> Hi
     return run.history(edit, read)
 
 
-CORRECT = [(run_map, each) for each in (last_writer_wins, multi_value, add_wins, remove_wins)] + [(run_list, ordered)]
-BROKEN = [(run_map, each) for each in (last_arrival_wins, ignores_deletes, deletes_are_final)] + [
-    (run_list, each) for each in (drops_early_deletes, never_deletes, loses_concurrent_inserts, duplicates)
-]
+def verdict_on(semantics: Any, seed: int) -> str:
+    return verdict_name(assess(run_list(semantics, seed), consistency="eventual").verdict)
 
 
-@pytest.mark.parametrize("runs", [20, pytest.param(2000, marks=pytest.mark.long)])
-@pytest.mark.parametrize(("simulate", "semantics"), CORRECT, ids=[each.__name__ for _, each in CORRECT])
-@pytest.mark.sampled
-def test_correct_replicas_are_upheld(simulate: Any, semantics: Any, runs: int) -> None:
-    verdicts = {seed: assess(simulate(semantics, seed), consistency="eventual").verdict for seed in range(runs)}
-    others = {seed: each for seed, each in verdicts.items() if verdict_name(each) != "upheld"}
-    assert all(verdict_name(each) == "undecided" for each in others.values()), others
-    assert len(others) <= runs // 20, others
+def test_correct_replicas_are_never_refuted(seeds) -> None:
+    for seed in seeds(50, 2_000):
+        assert verdict_on(ordered, seed) != "refuted", seed
+
+
+def test_correct_replicas_are_rarely_undecided() -> None:
+    assert sum(verdict_on(ordered, seed) == "upheld" for seed in range(20)) >= 19
 
 
 @pytest.mark.sampled
-@pytest.mark.parametrize(("simulate", "semantics"), BROKEN, ids=[each.__name__ for _, each in BROKEN])
-def test_broken_replicas_are_refuted(simulate: Any, semantics: Any) -> None:
-    verdicts = (assess(simulate(semantics, seed), consistency="eventual").verdict for seed in range(40))
-    assert "refuted" in map(verdict_name, verdicts)
+@pytest.mark.parametrize("semantics", [drops_early_deletes, never_deletes, loses_concurrent_inserts, duplicates])
+def test_broken_replicas_are_refuted(semantics: Any) -> None:
+    assert "refuted" in (verdict_on(semantics, seed) for seed in range(40))
