@@ -16,6 +16,7 @@ lazy from .conformance.catalog import suite_named
 lazy from .conformance.description import SuiteDescription, make_placeholder
 lazy from .conformance.exceptions import with_exception_claim
 lazy from .conformance.services import claims_for_service
+lazy from .exhaustive.builtin_scopes import SCOPES
 
 
 def find_recorded_claim(name: str, system: str | None, suite: Mapping[str, Any] | None) -> Claim | None:
@@ -51,6 +52,8 @@ def _claims_of_chapters() -> Iterator[Claim]:
     """Yield the claims of the built-in modules, each of which is imported only when the search reaches it."""
     for origin in BUILT_IN:
         yield from load(origin).claims
+    for scopes in SCOPES.values():  # Some claims are only for model checking.
+        yield from (each for scope in scopes for each in scope.claims if isinstance(each, Claim))
 
 
 @lru_cache(maxsize=8)

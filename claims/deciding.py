@@ -253,4 +253,4 @@ def _undecided(reason: str) -> Undecided:
 def _explain_unknown(recorded: RecordedVerdict) -> str:
     if not recorded.claim:
         return "the file records a refutation, but not of which claim; pass --claim, --model or --consistency"
-    return f"only `upheld replay` can decide {recorded.claim}, because that takes your code"
+    return f"only `upheld replay` can decide {recorded.claim}, which is your own claim or the check of a script"

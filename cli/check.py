@@ -249,7 +249,9 @@ class _Session:
         decisions = decide_claims(history, run, names, timeout_s=question.timeout_s)
         if run is not None and all(each.claim is None for each in decisions):
             if decisions and not self.is_batch:
-                self.output.print_note("only `upheld replay` can decide your own claims; this checks just the history")
+                self.output.print_note(
+                    "only `upheld replay` can decide your own claims or scripts; this checks the history"
+                )
             return []
         verdicts = describe_for_check(decisions, run)
         return verdicts if names or run else with_other_refutations(verdicts, decisions, history, question)

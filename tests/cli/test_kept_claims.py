@@ -232,6 +232,13 @@ def test_a_saved_run_is_decided_from_its_trace(upheld, is_older):
     assert "was recorded, and not decided again" in upheld("show", trace.parent).out
 
 
+@pytest.mark.slow
+def test_a_schedule_is_decided_with_the_claim_of_its_scope(upheld):
+    assert upheld("exhaust", "raft-kv", "--mutant", "votes-twice").status == 1
+    status, verdict = check(upheld, "latest")
+    assert (status, verdict["claim"], "statement" in verdict) == (1, "raft.refines_election", True)
+
+
 def test_check_claim_needs_a_claim():
     with pytest.raises(UsageError, match="names no claim"):
         check_claim(ROOT / "examples/stale.jsonl")
