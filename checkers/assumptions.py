@@ -12,7 +12,7 @@ from ..histories.values import Value, identity
 from ..specs.model import Model
 from ..specs.objects.configurable_counter import ConfigurableCounter
 from ..specs.objects.counter import Counter
-from .linearizability.prepare import call_of
+from .linearizability.prepare import call_of, without_unknown_reads
 from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict
 
@@ -29,7 +29,8 @@ def possible_initial_values(verdict: Refuted, model: Model[Any] | None, history:
     For a counter, return the values that would explain the first observed sum.
     """
     if isinstance(model, Counter | ConfigurableCounter):
-        results = [(call_of(model, each), each.result) for each in history.operations if each.outcome is Kind.OK]
+        operations = without_unknown_reads(history).operations
+        results = [(call_of(model, each), each.result) for each in operations if each.outcome is Kind.OK]
         return [value for value in dict.fromkeys(model.may_begin(results)) if value != model.initial()]
     candidates: dict[Any, Value] = {}
     for operation in verdict.anomaly.operations:

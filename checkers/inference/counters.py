@@ -102,7 +102,7 @@ def interpret_sums(view: OperationView, reads: Sequence[str]) -> None:
         rows |= view.among(view.result, numbers) & view.has_action(*reads)
         decision = interpreted("result", "the text is treated as a number")
         view.apply(decision, rows, result=view.translate(view.result, numbers))
-    if type(None) in view.results(*reads):
+    if type(None) in view.results(*reads) and view.header.nil_read == "absent":
         rows = view.has_action(*reads) & view.has_type(view.result, type(None))
         decision = interpreted("result", "null is treated as 0, the sum of an absent counter", _UNANSWERED_READ)
         view.apply(decision, rows, result=view.column_of(rows, [0]))

@@ -5,11 +5,11 @@ See docs/reference/check-inference.md.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import Any, Final
 
 from ...histories.event import MISSING, Missing
+from ...histories.outcomes.words import may_mean_failure
 from ...histories.values import Map, Value, same
 from ...specs.model import Model, acknowledgements
 from .decisions import OWN_MODEL, Unclear, ignored, interpreted, unchecked
@@ -22,9 +22,6 @@ from .view import Mask, OperationView
 SWAP_NAMES: Final = frozenset({"get-and-set", "getset", "swap", "exchange"})
 """The names of writes that return the previous value. Their results are never acknowledgements."""
 
-_FAILURE_PATTERN: Final = (
-    r"(?i)err|fail|time.?d?.?out|denied|reject|refus|conflict|abort|unavail|unknown|full|false|^no"
-)
 
 _REPLACING_ACTIONS: Final = frozenset({"write", "put", "set"})
 
@@ -59,7 +56,7 @@ def set_aside_results(view: OperationView, action: str, *, may_be_false: bool = 
     if not is_constant and action in _REPLACING_ACTIONS:  # a word that is also written may be the previous value
         acknowledged &= ~view.among(view.result, view.argument[view.has_action(action)])
     others = rows & ~acknowledged & ~objects
-    failures = others & view.among(view.result, (code for code, each in results.items() if _may_mean_failure(each)))
+    failures = others & view.among(view.result, (code for code, each in results.items() if may_mean_failure(each)))
     failures &= ~view.among(view.result, view.argument[view.has_action(action)])
     view.apply(ignored("result", "it repeats the request"), echoes, result=MISSING)
     view.apply(ignored("result", "it is an acknowledgement"), acknowledged | objects, result=MISSING)
@@ -94,19 +91,13 @@ def is_plain_acknowledgement(result: Value) -> bool:
 def may_be_refusal(result: Value) -> bool:
     """Return whether a result is false, names an error, or is a response with such a status. A number may be a count."""
     if not isinstance(result, Map):
-        return result is False or (isinstance(result, str) and _may_mean_failure(result))
+        return result is False or (isinstance(result, str) and may_mean_failure(result))
     return any(
         (name in SUCCESS_WORDS and value is False)
         or (name in {"err", "error"} and bool(value) and not is_acknowledgement(value))
-        or (name in {"status", "status_code", "code"} and bool(value) and _may_mean_failure(value))
+        or (name in {"status", "status_code", "code"} and bool(value) and may_mean_failure(value))
         for name, value in payload(result).items()
     )
-
-
-def _may_mean_failure(result: Value) -> bool:
-    if isinstance(result, int):
-        return result <= 0 or 400 <= result < 600  # the error statuses of HTTP
-    return isinstance(result, str) and re.search(_FAILURE_PATTERN, result) is not None
 
 
 def interpret_acknowledgements(view: OperationView, model: Model[Any]) -> None:

@@ -11,6 +11,7 @@ from ...histories.coverage import CoverageEntry
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
+from ...histories.outcomes.words import may_mean_failure
 from ...histories.values import Map, Value, to_json
 from ...specs.objects.versioned.requests import ENTRY_FIELDS, Request, Step, parse_request
 from ...specs.objects.versioned.results import result_fields
@@ -157,6 +158,24 @@ def _writes(step: Step, result: Mapping[str, Any]) -> bool | None:
     return step.action == "put"
 
 
+def list_explained_events(history: History, name: str, operations: Sequence[Operation]) -> list[int]:
+    """Return the events whose violation may be due to the unknown part `name` of these operations.
+
+    A part of a request, such as an expiry time, could explain any violation. A part of a response may say that its own
+    update did not take effect.
+    """
+    side, _, field = name.partition(".")
+    if side == "request":
+        return list(history.columns.index.tolist())
+
+    def may_be_refused(result: Value | Missing) -> bool:
+        if isinstance(result, Map):
+            return result.get(field) is False
+        return not isinstance(result, Missing) and may_mean_failure(result)
+
+    return [each.invocation for each in operations if may_be_refused(each.result)]
+
+
 class _UnknownFields:
     """Validates the shape of results, and collects the fields that the model does not have."""
 
@@ -194,7 +213,7 @@ class _UnknownFields:
         )
 
     def entries(self) -> list[CoverageEntry]:
-        """Return the entries. An unknown part of a request, such as an expiry time, could explain any violation."""
+        """Return the entries."""
         return [
             CoverageEntry(
                 kind="field",
@@ -203,7 +222,7 @@ class _UnknownFields:
                 reason="versioned-kv does not have it",
                 count=len(operations),
                 line=self._history.where(operations[0].invocation)["line"],
-                ambiguous_events=self._history.columns.index.tolist() if name.startswith("request.") else (),
+                ambiguous_events=list_explained_events(self._history, name, operations),
             )
             for name, operations in self._operations.items()
         ]

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from itertools import filterfalse
 from typing import Any, Final
 
 import numpy as np
@@ -31,6 +32,7 @@ from ..linearizability.witness import Witness, find_witness_error
 from ..operation_table import format_operation_table
 from ..reads_from.relation import Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields
+from .operations import list_explained_events
 from .register_rules import find_conflicts
 from .version_order import order_by_version
 from .violation import sentence
@@ -138,24 +140,26 @@ def _is_well_formed(operations: Sequence[Operation], model: VersionedRegister) -
 
 def _unknown_fields(history: History) -> list[CoverageEntry]:
     """Return an unchecked entry for each part of an argument or result that the model does not have."""
-    counts: Counter[str] = Counter()
+    names: defaultdict[str, list[Operation]] = defaultdict(list)
     for each in history.operations:
         for side, fields, known in (
             ("request", each.argument, ARGUMENT_FIELDS),
             ("response", each.result, RESULT_FIELDS),
         ):
             if isinstance(fields, Map) and not known.issuperset(fields) and not same(each.argument, each.result):
-                counts.update(f"{side}.{name}" for name in fields if name not in known)
+                for name in filterfalse(known.__contains__, fields):
+                    names[f"{side}.{name}"].append(each)
         is_bare = each.action != "get" and not isinstance(each.result, Map | Missing | None)
-        counts.update([f"response.{each.action}"] if is_bare and not same(each.argument, each.result) else ())
+        if is_bare and not same(each.argument, each.result):
+            names[f"response.{each.action}"].append(each)
     return [
         CoverageEntry(
             kind="field",
             name=name,
             treatment="unchecked",
             reason="versioned-register does not have it",
-            count=count,
-            ambiguous_events=history.columns.index.tolist() if name.startswith("request.") else (),
+            count=len(operations),
+            ambiguous_events=list_explained_events(history, name, operations),
         )
-        for name, count in counts.items()
+        for name, operations in names.items()
     ]

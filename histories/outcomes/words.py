@@ -162,3 +162,15 @@ def parse_overrides(outcomes: Mapping[str, str]) -> dict[str, Meaning]:
             raise UsageError(f"outcomes: unknown outcome {given!r} for {word!r}; use one of {', '.join(CHOICES)}")
         overrides[key_of(str(word))] = meaning
     return overrides
+
+
+_FAILURE_PATTERN: Final = (
+    r"(?i)err|fail|time.?d?.?out|denied|reject|refus|conflict|abort|unavail|unknown|full|false|^no"
+)
+
+
+def may_mean_failure(result: Value) -> bool:
+    """Return whether the result of an update may say that it did not take effect."""
+    if isinstance(result, int):
+        return result <= 0 or 400 <= result < 600  # the error statuses of HTTP
+    return isinstance(result, str) and re.search(_FAILURE_PATTERN, result) is not None

@@ -99,3 +99,26 @@ def test_reports_that_a_short_search_does_not_decide_are_unchecked(monkeypatch):
 
 def test_an_error_is_not_an_empty_grow_only_map():
     assert isinstance(GrowOnly().check(history("0 list -> unavailable")), Refuted)
+
+
+@pytest.mark.parametrize("model", ["versioned-register", "versioned-kv"])
+@pytest.mark.parametrize(
+    ("result", "expected"),
+    [
+        ("false", Undecided),
+        ('"conflict"', Undecided),
+        ('{"applied":false}', Undecided),
+        ('"OK"', Refuted),
+        ('{"term":0}', Refuted),
+    ],
+)
+def test_an_unknown_result_of_a_versioned_put_may_be_a_refusal(model, result, expected):
+    recorded = history(f'0 put x: {{"value":1}} -> x: {result}; 0 get x: -> x: null')
+    assert isinstance(check_linearizability(recorded, model), expected)
+
+
+@pytest.mark.parametrize("consistency", ["linearizable", "eventual"])
+@pytest.mark.parametrize(("last", "expected"), [(1, Upheld), (2, Refuted)])
+def test_an_unknown_read_of_a_counter_is_not_zero(consistency, last, expected):
+    recorded = history(f"0 add 1 -> OK; 0 read -> null; 0 final-read -> {last}", nil_read="unknown")
+    assert isinstance(check_consistency(recorded, consistency, "counter"), expected)
