@@ -7,11 +7,12 @@ from collections.abc import Mapping, Sequence
 from typing import Final, Literal
 
 from ...histories.columnar.columns import ABSENT
+from ...histories.columnar.matching import READS
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value
 from ...specs.objects.configurable_counter import ConfigurableCounter, CounterAction
 from ...specs.objects.counter import Counter
-from .decisions import Decision, Unclear, checked, interpreted
+from .decisions import Decision, Unclear, checked, ignored, interpreted
 from .fields import account_for_fields
 from .grammar import KEY, VALUE, field, is_success_status, payload
 from .names import plain_name
@@ -102,8 +103,12 @@ def interpret_sums(view: OperationView, reads: Sequence[str]) -> None:
         rows |= view.among(view.result, numbers) & view.has_action(*reads)
         decision = interpreted("result", "the text is treated as a number")
         view.apply(decision, rows, result=view.translate(view.result, numbers))
-    if type(None) in view.results(*reads) and view.header.nil_read == "absent":
-        rows = view.has_action(*reads) & view.has_type(view.result, type(None))
+    if type(None) not in view.results(*reads):
+        return
+    rows = view.has_action(*reads) & view.has_type(view.result, type(None))
+    if view.header.nil_read == "unknown":  # The checkers skip these reads, but only under their standard names.
+        view.apply(ignored("result", "null is unknown"), rows & ~view.has_action(*READS), action=MISSING)
+    else:
         decision = interpreted("result", "null is treated as 0, the sum of an absent counter", _UNANSWERED_READ)
         view.apply(decision, rows, result=view.column_of(rows, [0]))
 

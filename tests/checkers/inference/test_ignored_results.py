@@ -119,6 +119,7 @@ def test_an_unknown_result_of_a_versioned_put_may_be_a_refusal(model, result, ex
 
 @pytest.mark.parametrize("consistency", ["linearizable", "eventual"])
 @pytest.mark.parametrize(("last", "expected"), [(1, Upheld), (2, Refuted)])
-def test_an_unknown_read_of_a_counter_is_not_zero(consistency, last, expected):
-    recorded = history(f"0 add 1 -> OK; 0 read -> null; 0 final-read -> {last}", nil_read="unknown")
+@pytest.mark.parametrize("read", ["read", "value"])
+def test_an_unknown_read_of_a_counter_is_not_zero(consistency, last, expected, read):
+    recorded = history(f"0 add 1 -> OK; 0 {read} -> null; 0 final-read -> {last}", nil_read="unknown")
     assert isinstance(check_consistency(recorded, consistency, "counter"), expected)
