@@ -12,11 +12,13 @@ from ..messages import Answer, Ask, Elsewhere, Moving, span_fields
 class DirectoryClient(RetryingClient):
     """Actions: get, put (argument: a value), move (argument: the target node), locate (result: the listed owner).
 
-    An operation fails, and may be retried, while its key is migrating.
+    An operation fails, and may be retried, while its key is migrating. A write is indeterminate instead if a shard has not
+    answered an earlier copy, which may have taken effect.
 
     Attributes:
         directory_node: The node that last served a directory lookup.
         writes: The number of writes that this client has invoked.
+        has_unanswered_write: Whether a shard has timed out on the current operation, and that is a write.
     """
 
     def __init__(self, context: Context) -> None:
@@ -24,9 +26,11 @@ class DirectoryClient(RetryingClient):
         self.id = context.id
         self.directory_node = self.target
         self.writes = 0
+        self.has_unanswered_write = False
 
     def on_invoke(self, invocation: Invocation, out: ClientOutbox) -> None:
         self.writes += invocation.action == "put"
+        self.has_unanswered_write = False
         self.target = self.directory_node
         super().on_invoke(invocation, out)
 
@@ -47,7 +51,8 @@ class DirectoryClient(RetryingClient):
                 self.send_to_shard(message.span.owner, message.span.epoch, out)
             case _:
                 self.finish_request(out)
-                out.complete(*self.outcome_of(message))
+                outcome, result = self.outcome_of(message)
+                out.complete("info" if outcome == "fail" and self.has_unanswered_write else outcome, result)
 
     def send_to_shard(self, owner: NodeId, epoch: int, out: ClientOutbox) -> None:
         """Send the operation to a shard."""
@@ -64,6 +69,7 @@ class DirectoryClient(RetryingClient):
     def on_timer(self, name: str, out: ClientOutbox) -> None:
         """Look the key up again if a shard times out, because the key may have moved."""
         if isinstance(self.request, Ask):
+            self.has_unanswered_write = self.invocation.action == "put"
             self.target = self.directory_node
             self.start_request(self.first_request(), out)
         else:
