@@ -19,7 +19,7 @@ function open(article) {
     if (!picture.has(item)) overview.reveal(item);
     picture.seek(item);
     picture.scroller.focus({ preventScroll: true }); // for the arrow keys
-    picture.scroller.scrollIntoView({ block: "nearest" });
+    picture.frame.scrollIntoView({ block: "nearest" });
     const { top, bottom } = picture.drawn.get(item)?.getBoundingClientRect() || {};
     if (top < 0 || bottom > innerHeight) scrollBy(0, top - innerHeight / 2); // many lanes are taller than the window
   };

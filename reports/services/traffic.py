@@ -44,7 +44,7 @@ def readable_trace(trace: Trace) -> Trace:
 
 def _decode_transfers(trace: Trace, transfers: Sequence[Transfer]) -> dict[int, list[str]]:
     """Return the requests or replies that each transfer of a known protocol carries, by the position of its send."""
-    texts = defaultdict(list)
+    texts: dict[int, list[str]] = defaultdict(list)
     for exchange in read_exchanges(trace, transfers, sites=()):
         senders = {transfer.sent: transfer.sender for transfer in exchange.transfers} if exchange.protocol else {}
         for position, sender in senders.items():

@@ -174,6 +174,13 @@ def test_a_failed_property_opens_on_the_line_that_it_cites(window, tmp_path, ope
     assert "storefront: prints" in open_page(tmp_path / "page.html", window)["status"]
 
 
+def test_the_check_of_a_page_notices_an_error_in_the_console(tmp_path, open_page):
+    path = refute(tmp_path, LEADERS)
+    path.write_bytes(path.read_bytes().replace(b'"faults":[]', b'"faults":null'))
+    with pytest.raises(AssertionError, match="SEVERE"):
+        open_page(path, WINDOWS["phone"])
+
+
 def test_a_history_with_nothing_to_draw_says_so(tmp_path, visit):
     browser = visit(refute(tmp_path, [], history="phases info storm"))
     assert browser.find_element(By.CSS_SELECTOR, "output.step").text == "There are no operations or notes to draw."
