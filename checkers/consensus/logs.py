@@ -63,10 +63,13 @@ class LogMatching(LogProperty):
     name = "log-matching"
     sparse_name = "entries-match"
     required_notes = ("appended",)
-    examined_notes = frozenset({*required_notes, "committed", "restored", "log_terms", "acknowledged", "installed"})
+    examined_notes = frozenset(
+        {*required_notes, "committed", "restored", "log_terms", "acknowledged", "installed", "compacted"}
+    )
 
     def _begin(self) -> None:
         super()._begin()
+        self._snapshot_ends: set[tuple[str, int, int]] = set()
         self._installs: dict[str, Note] = {}
         self._first: dict[tuple[int, int], LogEntry] = {}
         self._committed: dict[tuple[int, int], LogEntry] = {}
@@ -80,8 +83,10 @@ class LogMatching(LogProperty):
             self._committed |= {(entry.index, entry.term): entry for entry in change.committed}
         elif note.kind == "acknowledged":
             self._notes_repaired_logs = True
-        elif note.kind == "installed":
-            self._installs[note.node] = note
+        elif note.kind in {"installed", "compacted"}:
+            self._snapshot_ends.add((note.node, number(note, "index"), number(note, "term")))
+            if note.kind == "installed":
+                self._installs[note.node] = note
             return None
         elif note.kind != "appended":
             self._restore(note, change)
@@ -112,8 +117,9 @@ class LogMatching(LogProperty):
             last = by_index.get(number(restart, "snapshot_index"))
             if first is None or last is None or first.previous_term is None:
                 continue
-            # If agreement is violated, the snapshot may end in any of the entries that were committed at its index.
-            if (last.index, first.previous_term) not in self._committed:
+            # If agreement is violated, the snapshot may end in another entry than the last one committed at its index.
+            end = last.index, first.previous_term
+            if end not in self._committed and (restart.node, *end) not in self._snapshot_ends:
                 headline = (
                     f"{first.note.node} has the entry of index {first.index}, term {first.term}, after an entry of term "
                     f"{first.previous_term}; {restart.node} restores it after a snapshot that ends in term {last.term}:"
