@@ -67,9 +67,14 @@ def find_reports(view: OperationView, model: Model[Any]) -> tuple[Model[Any], li
             reporting = Reporting(reporting, action, lambda before, _: before is not None, is_partial=is_partial)
             reports.append(Report(action, rows, True, "says whether the key existed"))
         elif type(result) is int and isinstance(model, Counter | ConfigurableCounter | Multiset):
-            # The first addition returns 1 if it reports the new sum, and 0 if it reports the old one.
-            reporting = Reporting(reporting, action, (lambda _, after: after) if result else (lambda before, _: before))
-            reports.append(Report(action, rows, result, f"is the {'new' if result else 'previous'} total"))
+            # The first update returns the initial total if it reports the previous one.
+            initial = view.header.initial if type(view.header.initial) is int else 0
+            if result == initial:
+                reporting = Reporting(reporting, action, lambda before, _: before)
+                reports.append(Report(action, rows, result, "is the previous total"))
+            else:
+                reporting = Reporting(reporting, action, lambda _, after: after)
+                reports.append(Report(action, rows, result, "is the new total"))
         elif type(result) is int and isinstance(model, Queue) and recorded_names(view, action) <= {"lpush", "rpush"}:
             reporting = Reporting(reporting, action, lambda _, after: len(after))
             reports.append(Report(action, rows, result, "is the new length"))

@@ -86,6 +86,18 @@ def test_reports_start_from_the_initial_state():
     assert isinstance(check_linearizability(added, "set"), Undecided)
 
 
+@pytest.mark.parametrize(
+    ("text", "initial", "expected"),
+    [
+        pytest.param("0 decr -> 0; 1 get -> 0", 1, Upheld, id="new total"),
+        pytest.param("0 decr -> 1; 1 get -> 0", 1, Upheld, id="previous total"),
+        pytest.param("0 decr -> 0; 1 decr -> 0; 1 get -> -1", 1, Undecided, id="the last one is taken twice"),
+    ],
+)
+def test_a_constant_total_depends_on_the_initial_one(text, initial, expected):
+    assert isinstance(check_linearizability(history(text, initial=initial), "counter"), expected)
+
+
 def test_convergence_allows_each_replica_to_report_the_same_change():
     assert not check_consistency(history(ADDED_TWICE), "eventual").coverage.unchecked
 
