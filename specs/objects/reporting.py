@@ -2,11 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
+from ...histories.event import Missing
 from ...histories.values import Value
-from ..model import Call, Model, acknowledgements, get_with_initial, is_pure, model_name, shard_of
+from ..model import (
+    Call,
+    Model,
+    acknowledgements,
+    get_may_begin,
+    get_with_initial,
+    is_cell,
+    is_pure,
+    model_name,
+    shard_of,
+    shown_by,
+)
 
 
 class Reporting:
@@ -38,6 +50,16 @@ class Reporting:
 
     def initial(self) -> Any:
         return self._base.initial()
+
+    def may_begin(self, operations: Sequence[tuple[Call, Value | Missing]]) -> Iterator[Any]:
+        """Yield the initial states that `base` suggests. A cell may hold any value that was read, or one that was not."""
+        if (suggest := get_may_begin(self._base)) is not None:
+            yield from suggest(operations)
+        elif is_cell(self._base):
+            yield "a value that was not read"
+            for call, result in operations:
+                if not isinstance(result, Missing):
+                    yield from shown_by(self._base, call, result)
 
     def shard(self, call: Call) -> Value:
         return shard_of(self._base, call)

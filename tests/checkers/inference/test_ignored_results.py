@@ -98,6 +98,20 @@ def test_a_constant_total_depends_on_the_initial_one(text, initial, expected):
     assert isinstance(check_linearizability(history(text, initial=initial), "counter"), expected)
 
 
+@pytest.mark.parametrize(
+    ("text", "model", "expected"),
+    [
+        ("0 delete x: -> x: true; 0 set x: 1 -> x: null; 1 get x: -> x: 1", "lossy-map", Upheld),
+        ("0 get x: -> x: 7; 0 delete x: -> x: true; 0 set x: 1 -> x: null; 1 get x: -> x: 1", "lossy-map", Upheld),
+        ("0 delete x: -> x: true; 0 delete x: -> x: true; 0 set x: 1 -> x: null; 1 get x: -> x: 1", "lossy-map", Undecided),
+        ("0 incr x: -> x: 1; 1 get x: -> x: 1; 1 get y: -> y: 7", "counter", Upheld),
+    ],
+)
+def test_reports_allow_for_an_unknown_initial_state(text, model, expected):
+    verdict = check_linearizability(history(text), model, outside="start")
+    assert isinstance(verdict, expected), str(verdict)
+
+
 def test_convergence_allows_each_replica_to_report_the_same_change():
     assert not check_consistency(history(ADDED_TWICE), "eventual").coverage.unchecked
 
