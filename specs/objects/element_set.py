@@ -12,7 +12,7 @@ import numpy as np
 from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
-from ...histories.values import Value, freeze, normalize_numbers, to_json
+from ...histories.values import Map, Value, freeze, normalize_numbers, to_json
 from ..anomaly_scripts import AnomalyScript, stale_read
 from ..model import IMPOSSIBLE_TOUCH, ActsAs, Call, Touch
 from .base import BuiltinModel, CallMix, with_number
@@ -30,10 +30,15 @@ def _random_call(bits: int, key: Value, _number: int, _state: Any) -> Call:
     return Call(("add", "contains", "remove", "add")[bits & 3], key, bits >> 2 & 15)
 
 
+def _may_be_set(result: Value | Missing) -> bool:
+    """Return whether a read's result can list a set. An empty one may be empty text, or `{}`, as Lua encodes it."""
+    return isinstance(result, tuple | Missing | None) or (isinstance(result, str | Map) and not result)
+
+
 class ElementSet(BuiltinModel):
     """One set per key: `add`, `remove` and `contains` take one element, and `read` returns all elements in any order.
 
-    A read may return null for an empty set.
+    A read may return null, `""` or `{}` for an empty set.
 
     Args:
         initial: The initial elements. Default: from the history's header, or none.
@@ -104,7 +109,7 @@ class ElementSet(BuiltinModel):
 
     def accepts(self, state: Elements, call: Call, result: Value | Missing) -> Iterator[Elements]:
         if call.action == "read":
-            if not isinstance(result, tuple | Missing | None):
+            if not _may_be_set(result):
                 return
             returned = result if isinstance(result, tuple) else ()
             elements = frozenset(map(to_json, returned))
@@ -152,7 +157,7 @@ class ElementSet(BuiltinModel):
             )
         elif call.action == "contains" and result is not MISSING:
             yield Touch(element, register_value(element, result)) if isinstance(result, bool) else IMPOSSIBLE_TOUCH
-        elif not isinstance(result, tuple | Missing | None):
+        elif not _may_be_set(result):
             yield IMPOSSIBLE_TOUCH
         elif not isinstance(result, Missing):
             returned = dict.fromkeys(map(to_json, self.shows(call, result)), True)

@@ -62,6 +62,9 @@ def test_the_verdict_names_the_result_and_the_option_that_settles_it(text, model
         ),
         pytest.param("0 lock 2 -> 5; 0 unlock 2 -> true; 1 lock 2 -> 2", None, Refuted, id="token of lock 2"),
         pytest.param("0 read -> null; 0 add 1 -> ; 0 read -> [1]", "set", Upheld, id="null is an empty set"),
+        pytest.param('0 read -> ""; 0 add 1 -> ; 0 read -> [1]', "set", Upheld, id="so is empty text"),
+        pytest.param("0 read -> {}; 0 add 1 -> ; 0 remove 2 -> ; 0 read -> [1]", None, Upheld, id="and an empty object"),
+        pytest.param('0 add 1 -> ; 0 read -> ""; 0 read -> [1]', "set", Refuted, id="which lacks an added element"),
         pytest.param("0 read -> unavailable; 0 add 1 -> ; 0 read -> [1]", "set", Refuted, id="an error is not"),
     ],
 )
