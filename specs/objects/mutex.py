@@ -128,7 +128,7 @@ class FencedMutex(ReentrantMutex):
     """A reentrant mutex whose `acquire` returns a fencing token, which increases with each new holder."""
 
     name: ClassVar = "fenced-mutex"
-    returns_tokens: ClassVar = True
+    token_actions: ClassVar = frozenset({"acquire"})
 
     def step(self, state: LockState, call: Call) -> Iterator[tuple[LockState, Value]]:
         """Yield the next state with the lowest valid token. `accepts` also allows higher tokens."""

@@ -6,6 +6,7 @@ from shorthand import history
 from upheld import Refuted, Undecided, Upheld, check_consistency, check_linearizability
 from upheld.checkers.inference import readings
 from upheld.checkers.invariants import GrowOnly
+from upheld.specs.objects import FencedMutex
 
 PUT = '0 put x: "a" -> x: null;'
 ADDED_TWICE = '0 add a -> true; 1 add a -> true; 1 read -> ["a"]'
@@ -124,6 +125,14 @@ def test_reports_that_a_short_search_does_not_decide_are_unchecked(monkeypatch):
     monkeypatch.setattr(readings, "STRONGER_STEPS_MAX", 1)
     verdict = check_linearizability(history("0 RPUSH a -> 1; 0 LPOP -> a; 0 RPUSH b -> 1; 0 LPOP -> b"))
     assert "a short search does not decide" in verdict.reason
+
+
+def test_a_release_returns_no_token():
+    class Lease(FencedMutex):
+        pass
+
+    recorded = history("0 acquire 7 -> 1; 0 release 7 -> 7; 0 acquire 7 -> 2")
+    assert isinstance(check_linearizability(recorded, Lease()), Upheld)
 
 
 def test_an_error_is_not_an_empty_grow_only_map():
