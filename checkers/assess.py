@@ -351,7 +351,12 @@ class _Assessor:
         self.is_start_in_doubt = False
         converges, is_complete = all(map(_is_convergence, question.ids)), question.outside == "nothing"
         self.inferred = inferred or infer(
-            history, question.model, actions=question.actions, for_convergence=converges, is_complete=is_complete
+            history,
+            question.model,
+            actions=question.actions,
+            for_convergence=converges,
+            for_weaker_models=question.ids != (LINEARIZABLE,),
+            is_complete=is_complete,
         )
         if _defaults_to_isolation(question, self.inferred):
             self.question = question = replace(question, consistency=STRICT, frontier=not is_part)

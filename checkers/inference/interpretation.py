@@ -67,6 +67,7 @@ def infer(
     *,
     actions: Mapping[str, str] | None = None,
     for_convergence: bool = False,
+    for_weaker_models: bool = False,
     is_complete: bool = True,
 ) -> InferenceResult:
     """Determine the model or workload of a history, and interpret the history for its checkers.
@@ -77,6 +78,7 @@ def infer(
             A user's own model receives the history unchanged, except for `actions`.
         actions: The standard name of each recorded action that the user has mapped, or `ignore` to set it aside.
         for_convergence: Whether only convergence will be checked. Replicated lists and maps then need no model.
+        for_weaker_models: Whether consistency models other than linearizability will be checked.
         is_complete: Whether the history includes the initial state and all writers.
 
     Raises:
@@ -113,7 +115,7 @@ def infer(
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     workload = _weigh(view, _interpret(view, resolved), resolved)
     if not for_convergence:  # replicas may each report the same change
-        _account_for_constant_results(view, workload)
+        _account_for_constant_results(view, workload, for_weaker_models=for_weaker_models)
     if resolved is None and not workload.problem and view.actions == {"put", "get"} and not view.has_keys:
         workload = _unless_queue(view, workload, infer(history, "queue", actions=actions))
     if resolved is None and not for_convergence and (workload.problem or _may_be_list(view)):
@@ -379,7 +381,7 @@ def _take_observed_initial(view: OperationView) -> None:
 # --- other readings
 
 
-def _account_for_constant_results(view: OperationView, workload: KnownWorkload) -> None:
+def _account_for_constant_results(view: OperationView, workload: KnownWorkload, *, for_weaker_models: bool) -> None:
     """Withhold the pass if results that were taken for acknowledgements would refute the history as reports."""
     model = workload.model or (workload.stronger.model if workload.stronger else None)
     if model is None or workload.problem or not view.header.has_real_time:
@@ -388,7 +390,7 @@ def _account_for_constant_results(view: OperationView, workload: KnownWorkload) 
     if reports:
         from .readings import check_reports
 
-        check_reports(view, model, reporting, reports)
+        check_reports(view, model, reporting, reports, for_weaker_models=for_weaker_models)
 
 
 def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | None) -> KnownWorkload:

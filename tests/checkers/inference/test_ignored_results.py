@@ -64,7 +64,9 @@ def test_the_verdict_names_the_result_and_the_option_that_settles_it(text, model
         pytest.param("0 lock 2 -> 5; 0 unlock 2 -> true; 1 lock 2 -> 2", None, Refuted, id="token of lock 2"),
         pytest.param("0 read -> null; 0 add 1 -> ; 0 read -> [1]", "set", Upheld, id="null is an empty set"),
         pytest.param('0 read -> ""; 0 add 1 -> ; 0 read -> [1]', "set", Upheld, id="so is empty text"),
-        pytest.param("0 read -> {}; 0 add 1 -> ; 0 remove 2 -> ; 0 read -> [1]", None, Upheld, id="and an empty object"),
+        pytest.param(
+            "0 read -> {}; 0 add 1 -> ; 0 remove 2 -> ; 0 read -> [1]", None, Upheld, id="and an empty object"
+        ),
         pytest.param('0 add 1 -> ; 0 read -> ""; 0 read -> [1]', "set", Refuted, id="which lacks an added element"),
         pytest.param("0 read -> unavailable; 0 add 1 -> ; 0 read -> [1]", "set", Refuted, id="an error is not"),
     ],
@@ -107,13 +109,25 @@ def test_a_constant_total_depends_on_the_initial_one(text, initial, expected):
     [
         ("0 delete x: -> x: true; 0 set x: 1 -> x: null; 1 get x: -> x: 1", "lossy-map", Upheld),
         ("0 get x: -> x: 7; 0 delete x: -> x: true; 0 set x: 1 -> x: null; 1 get x: -> x: 1", "lossy-map", Upheld),
-        ("0 delete x: -> x: true; 0 delete x: -> x: true; 0 set x: 1 -> x: null; 1 get x: -> x: 1", "lossy-map", Undecided),
+        (
+            "0 delete x: -> x: true; 0 delete x: -> x: true; 0 set x: 1 -> x: null; 1 get x: -> x: 1",
+            "lossy-map",
+            Undecided,
+        ),
         ("0 incr x: -> x: 1; 1 get x: -> x: 1; 1 get y: -> y: 7", "counter", Upheld),
     ],
 )
 def test_reports_allow_for_an_unknown_initial_state(text, model, expected):
     verdict = check_linearizability(history(text), model, outside="start")
     assert isinstance(verdict, expected), str(verdict)
+
+
+def test_a_stale_read_does_not_hide_the_reports_from_a_weaker_model():
+    deletes = f'{PUT} 0 get x: -> x: "a"; 0 delete x: -> x: 1; 0 delete x: -> x: 1;'
+    recorded = history(deletes + "0 put y: 1 -> y: null; 1 get y: -> y: null")
+    assert isinstance(check_linearizability(recorded), Refuted)
+    assert "delete.result" in check_consistency(recorded, "causal").reason
+    assert isinstance(check_consistency(recorded, "causal", accept=["delete.result"]), Upheld)
 
 
 def test_convergence_allows_each_replica_to_report_the_same_change():
