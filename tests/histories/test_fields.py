@@ -153,6 +153,15 @@ def test_both_values_of_an_unknown_flag_may_excuse_a_violation(tmp_path: Path) -
     assert sorted(entries(history)["response.Durable"].ambiguous_events) == [1, 3]
 
 
+@pytest.mark.parametrize("event", range(8))
+def test_a_flag_excuses_a_violation_from_either_event_of_its_operations(event: int) -> None:
+    stale = ["invoke put x: 1", "ok put", "invoke put x: 2", "ok put", "invoke get x:", "ok get 1"]
+    lines = [*stale, "invoke put y: 3", "ok put"]
+    lines[event] += " stale=true"
+    history = parse("".join(f"0 {line}\n" for line in lines))
+    assert verdict(history) == ("undecided" if event < len(stale) else "refuted")
+
+
 def etcd(op: int, arg1: int = 0, arg2: int = 0, **output: Any) -> tuple[Row, Row]:
     return {"Op": op, "Arg1": arg1, "Arg2": arg2}, {
         "Ok": False,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from importlib import import_module
+from itertools import permutations
 
 import pytest
 from hypothesis import given
@@ -81,6 +82,16 @@ def test_it_agrees_with_the_definition(trace: Trace) -> None:
     verdict = CausallyDelivered().check(trace)
     assert isinstance(verdict, Upheld) == small.is_causally_delivered(trace)
     assert not isinstance(verdict, Undecided)
+
+
+@pytest.mark.parametrize("count", [1, 2, pytest.param(3, marks=pytest.mark.slow)])
+def test_a_crash_excuses_the_messages_that_a_node_held_in_any_order(count: int) -> None:
+    for held in permutations("abc", count):
+        lines = [*(f"n1 posted {each}" for each in "abcd"), *(f"n2 delivered {each}" for each in held), "n2 crash"]
+        for shown in "abcd":
+            trace = small.trace_of("\n".join([*lines, f"n2 shown {shown}"]))
+            is_upheld = isinstance(CausallyDelivered().check(trace), Upheld)
+            assert is_upheld == small.is_causally_delivered(trace), (held, shown)
 
 
 @given(small.traces())

@@ -129,6 +129,18 @@ def test_commits(rule: type[RaftProperty], text: str, expected: str) -> None:
     assert check(rule, text) == expected
 
 
+@pytest.mark.parametrize("is_next_noted", [False, True])
+@pytest.mark.parametrize("restarts", range(4))
+def test_a_log_that_is_unknown_may_have_a_later_entry_of_the_leader(restarts: int, *, is_next_noted: bool) -> None:
+    """Four of five nodes have the old entry. A leader may sync its next entry after its followers have."""
+    nodes = ("n1", "n2", "n3", "n4", "n5")
+    text = "".join(f"{node} appended 1 1 a;" for node in nodes[:4]) + "n1 leads 2;"
+    text += "n1 appended 2 2 b;" * is_next_noted
+    text += "".join(f"{node} crash fault; {node} restart;" for node in nodes[1 : 1 + restarts])
+    verdict = CommitsInOwnTerm(sparse=True).check(trace(text + "n1 committed 1 1", nodes=nodes))
+    assert outcome(verdict) == ("upheld" if restarts + is_next_noted >= 3 else "old-term-by-counting")
+
+
 @pytest.mark.parametrize(("applied", "expected"), [("a", "upheld"), ("b", "not-proposed")])
 def test_a_leader_may_apply_an_entry_before_its_own_sync(applied: str, expected: str) -> None:
     assert check(Validity, f"n1 leads 1; n2 appended 1 1 a; n1 applied 1 1 {applied} c1 1") == expected

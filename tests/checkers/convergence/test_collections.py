@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 import pytest
 
 from upheld.checkers.convergence.agreement import Convergent, Lossless
@@ -40,6 +42,14 @@ def test_a_lagging_replica_is_found_in_whatever_order_replicas_are_read(shown: t
 
 def test_an_element_that_shows_three_times_is_a_duplicate() -> None:
     assert judged(DuplicateFree(), final("[1,1,1,2]")) == "duplicate"
+
+
+def test_an_element_may_show_once_for_each_add_and_each_initial_copy() -> None:
+    for initial, added, shown in product(range(3), range(3), range(2, 6)):
+        text = "0 invoke add 1\n0 ok add\n" * added + f"1 invoke read\n1 ok read {[1] * shown}\n"
+        history = parse("0 invoke add 2\n0 ok add\n" + text, header=Header(initial=(1,) * initial))
+        expected = "upheld" if shown <= initial + added else "duplicate"
+        assert judged(DuplicateFree(), history) == expected, (initial, added, shown)
 
 
 def test_an_element_that_nobody_added_is_a_phantom() -> None:

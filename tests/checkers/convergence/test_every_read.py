@@ -126,6 +126,7 @@ def test_registers(text: str, expected: str) -> None:
         pytest.param("+2 ?1 r3 f2", "refuted", id="observed and lost"),
         pytest.param("+2 ?-1 r-1 f2", "refuted", id="a subtraction is observed and lost"),
         pytest.param("?3 ?5 r3 f5", "refuted", id="another addition took its place"),
+        pytest.param("?3 ?5 r3 f5 ?2", "refuted", id="a later addition cannot make up the difference"),
         pytest.param("+2 f2 ?1 r3", "upheld", id="added after the final read"),
         pytest.param("+2 f2 ?1 r3 f2", "refuted", id="lost in a second round"),
         pytest.param("?1 r0 f0", "undecided", id="nothing acknowledged or observed"),
@@ -156,7 +157,8 @@ def test_counters_follow_the_definition(size) -> None:
                 if kind == "r"
             )
         text = " ".join(f"{kind}{value}" for kind, value in (*steps, ("f", final)))
-        assert isinstance(visibility(build(text)), Upheld if is_valid else Refuted), text
+        for later in ("", " ?1 ?-2 ?4"):  # no read can have counted these
+            assert isinstance(visibility(build(text + later)), Upheld if is_valid else Refuted), text + later
 
 
 POWERS = [3**power for power in range(15)]

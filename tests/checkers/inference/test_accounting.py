@@ -1,5 +1,7 @@
 """Interpretation changes nothing without a coverage entry, and what it discards is ignored only if it cannot matter."""
 
+from itertools import permutations
+
 import pytest
 from shorthand import history
 
@@ -178,6 +180,23 @@ def test_a_delete_with_a_value_does_not_make_checkers_contradict_each_other(valu
     assert not found.contradiction
     assert verdict_name(found.verdict) == ("refuted" if value == 7 else "undecided")
     assert found.about.history[2].value is MISSING
+
+
+@pytest.mark.parametrize(
+    "values", [(8, 8, 7), *(pytest.param(each, marks=pytest.mark.slow) for each in ((7, 8, 8), (8, 7, 8)))], ids=str
+)
+def test_a_delete_of_one_value_may_have_kept_any_other_that_was_put_last(values):
+    """An order names each of three puts twice: at its invocation, and at its completion."""
+    orders = {each for each in permutations((0, 0, 1, 1, 2, 2)) if each.index(0) < each.index(1) < each.index(2)}
+    for order in sorted(orders):
+        events = [
+            f"{put} ok put x:" if put in order[:at] else f"{put} invoke put x: {values[put]}"
+            for at, put in enumerate(order)
+        ]
+        text = ";".join([*events, "3 delete x: 7 -> x: null", "3 get x: -> x: 8"])
+        may_be_last = {values[put] for put in order[order.index(2) :]}  # the others had completed before it began
+        expected = "undecided" if 8 in may_be_last else "refuted"
+        assert verdict_name(assess(history(text)).verdict) == expected, text
 
 
 @pytest.mark.parametrize(("argument", "expected"), [('["x",7]', "refuted"), ('["y","x"]', "undecided")])

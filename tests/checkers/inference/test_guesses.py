@@ -1,6 +1,7 @@
 """A guess does not refute, and a weak reading does not hide the violation of a stronger one."""
 
 from contextlib import nullcontext
+from itertools import accumulate, permutations, product
 
 import pytest
 from shorthand import history
@@ -79,6 +80,7 @@ BALANCES = '1 read -> {"a":5,"b":0};'
         ("0 add 1 -> null; 1 read -> []; 1 read -> [1]", "set-full", "set"),
         ("0 lock -> true; 0 lock -> true; 0 unlock -> true", "reentrant-mutex", "mutex"),
         ("0 lock -> true; 1 unlock -> true; 1 lock -> true", "mutex", "owned-mutex"),
+        ("0 lock -> true; 0 unlock -> true; 1 lock -> true; 0 unlock -> true", "mutex", "owned-mutex"),
         (BALANCES + '0 transfer ["a","b",2] -> true;' + BALANCES + '1 read -> {"a":3,"b":2}', "bank", None),
         ("0 write 1 -> 1; 0 write 2 -> 2; 1 read -> [1]; 1 read -> [1,2]", "causal-reverse", None),
         (
@@ -129,6 +131,22 @@ def test_a_history_that_satisfies_both_readings_is_upheld(text):
 )
 def test_a_guess_refutes_only_if_every_plausible_reading_does(text, expected):
     assert isinstance(assess(history(text)).verdict, expected)
+
+
+@pytest.mark.parametrize("returns", ["before", "after"])
+def test_a_correct_counter_is_upheld_whichever_sum_it_returns(returns):
+    for opening in product((-1, 0, 1), repeat=2):
+        amounts = (*opening, 5, 7)
+        sums = [0, *accumulate(amounts)]
+        results = sums[:-1] if returns == "before" else sums[1:]
+        text = ";".join(f"0 incr {amount} -> {result}" for amount, result in zip(amounts, results, strict=True))
+        assert isinstance(assess(history(text)).verdict, Upheld), text
+
+
+@pytest.mark.parametrize(("first", "second"), list(permutations((1, 2, 3), 2)))
+def test_small_fencing_tokens_must_rise(first, second):
+    text = f"0 lock -> {first}; 0 unlock -> true; 1 lock -> {second}"
+    assert isinstance(assess(history(text)).verdict, Upheld if first < second else Refuted)
 
 
 def test_a_client_may_release_its_lock_after_a_timeout():
@@ -217,6 +235,7 @@ def test_jepsens_counter_counts_only_the_reads_outside_its_bounds():
         ("1 drain -> [1,2]; 2 drain -> []", Upheld),
         ("1 drain -> []; 2 drain -> [1,2]", Undecided),
         ("1 drain -> [1]; 2 dequeue -> 2", Undecided),
+        ("1 dequeue -> null; 1 drain -> [1,2]", Undecided),
     ],
 )
 def test_a_drain_that_leaves_elements_is_not_called_linearizable(text, expected):

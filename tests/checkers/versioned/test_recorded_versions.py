@@ -180,6 +180,18 @@ def test_counterexample_does_not_rest_on_omitted_puts(tmp_path: Path) -> None:
     assert verdict.anomaly.operations[-1].invocation == 604, verdict  # the planted read
 
 
+@pytest.mark.parametrize("start", [1, 7])
+def test_versions_count_from_the_unknown_version_of_an_initial_value(start: int) -> None:
+    for step, expected in ((0, Refuted), (1, Upheld), (2, Refuted)):
+        history = history_of(
+            write("get", None, freeze({"value": "a", "version": start})),
+            write("put", {"value": "b"}, freeze({"version": start + step})),
+            write("get", None, freeze({"value": "b", "version": start + step})),
+        )
+        assert isinstance(check_linearizability(history, VersionedRegister("a")), expected), step
+        assert isinstance(check_linearizability(history, VersionedRegister()), Refuted), step
+
+
 def test_named_model_fixes_the_meaning() -> None:
     history = history_of(put(1, revision=10), put(2, revision=30))
     assert isinstance(check_linearizability(history), Upheld)
