@@ -200,6 +200,8 @@ class _Session:
     def check_joined(self, names: Sequence[str]) -> None:
         """Check all files under these names as one history."""
         paths = [path for name in names for path in self._expand(name)]
+        if runs := [run for path in paths if path not in names and (run := _run_of(Path(path)))]:
+            raise UsageError(f"{display_path(runs[0].folder)} is a saved run, whose history is whole; omit --join")
         with self.output.progress(f"checking {len(paths)} files"):
             subject = " + ".join(names) if len(names) <= 3 else f"{names[0]} and {len(names) - 1} more"
             self.check(subject, is_in_folder=False, joined=paths)

@@ -14,6 +14,7 @@ from typing import Any, Final
 
 from ..event import Kind
 from ..values import to_json
+from .json.kept_header import RECORD_FIELD
 from .log_lines import LOG_PREFIX, has_broken_object, is_log_line, repr_to_json, try_decode
 from .transactions import is_transaction_event
 
@@ -22,6 +23,8 @@ _PROCESS: Final = r"""(?:["']process\\?["']\s*:|:process\s)"""
 _NEAREST: Final = re.compile(rf"\{{(?=[^{{}}]*{_PROCESS})")
 _FIRST: Final = re.compile(r"""\{(?=\s*(?:\\?["']|:))""")
 """The start of an event in JSON, EDN or Python syntax, possibly quoted. Nested maps may precede its process field."""
+_KEPT_HEADER: Final = re.compile(rf'\{{"upheld":\d+,"{RECORD_FIELD}":')
+"""The start of a kept file. Without its header, the events would pass for a plain history."""
 _SHORT_EVENT: Final = re.compile(
     rf"""(?:^|(?<=[\s|>\]])|(?<=[A-Za-z_]:))(?::?[A-Za-z][\w.-]*|\d+)\s+
         :?(?:{_KINDS})\s+(?!:?(?:{_KINDS})\s):?[A-Za-z][^\s,()\[\]{{}}]*(?=\s|$)""",
@@ -75,6 +78,8 @@ def _unwrap(text: str, depth: int, *, is_short: bool) -> str | None:
         if decoded.keys() >= _EVENT or "upheld" in decoded or is_transaction_event(decoded):
             return text.strip()
         return next(_events(decoded, depth, is_short=is_short), None)
+    if match := _KEPT_HEADER.search(text):
+        return text[match.start() :]
     if "process" in text and (match := _NEAREST.search(text) or _FIRST.search(text)):
         event = _unquote(text[match.start() :])
         if _TYPE.search(event) and _ACTION_OR_STEPS.search(event):

@@ -68,6 +68,8 @@ def join(parts: Sequence[Part]) -> History:
 
 def _validate(parts: Sequence[Part]) -> None:
     for history, draft in parts:
+        if history.kept is not None:
+            raise input_error(history.path, "this file was kept for a claim, and has a whole run; omit --join")
         if draft.anonymous:
             raise input_error(history.path, "cannot be joined with other files, because it has no invocations")
     units = {unit for part in parts for unit in part.draft.time_units}

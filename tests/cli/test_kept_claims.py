@@ -126,6 +126,18 @@ def test_a_file_that_ends_at_any_earlier_byte_is_an_error(upheld):
     assert not Path("cut.edn").exists()
 
 
+@pytest.mark.parametrize("path", [EXPIRED, OLDER / EXPIRED.name, STORED / "827d8de5" / "raft-kv"])
+def test_a_whole_run_is_not_joined(upheld, path):
+    result = upheld("check", "--join", path)
+    assert (result.status, "omit --join" in result.err) == (2, True)
+
+
+def test_a_kept_file_in_a_log_is_not_taken_for_a_plain_history(upheld):
+    log = b"".join(b"2026-03-01T10:00:00Z INFO " + line for line in EXPIRED.read_bytes().splitlines(True))
+    result = upheld("check", "-", stdin=log)
+    assert (result.status, "0 of its 3 notes" in result.err) == (2, True)
+
+
 def test_a_kept_file_is_not_followed(upheld):
     result = upheld("check", EXPIRED, "--follow", "--timeout", "10ms")
     assert (result.status, "omit --follow" in result.err) == (2, True)
