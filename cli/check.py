@@ -256,7 +256,7 @@ class _Session:
                 )
             return []
         verdicts = describe_for_check(decisions, run)
-        return verdicts if names or run else with_other_refutations(verdicts, decisions, history, question)
+        return verdicts if run else with_other_refutations(verdicts, decisions, history, question)
 
     def _recheck(self, run: SavedRun, history: History) -> Assessment | list[dict[str, Any]]:
         from .rechecking import recheck

@@ -78,9 +78,8 @@ def _saved_by_claim(run: SavedRun | None) -> dict[str, dict[str, Any]]:
 def with_other_refutations(
     verdicts: list[dict[str, Any]], decisions: Sequence[Decision], history: History, question: Question
 ) -> list[dict[str, Any]]:
-    """Add the violations that the history shows by itself, if it is an older file whose claim cannot be decided."""
-    is_older_file = history.kept is not None and history.kept.is_older
-    if not is_older_file or not all(each.is_only_recorded for each in decisions):
+    """Add the violations that the history shows by itself, if its file records a refutation of an unknown claim."""
+    if not all(each.is_only_recorded and not each.name for each in decisions):
         return verdicts
     with suppress(UsageError):  # No model may fit.
         entries = required_entries(assess(history, question).to_json())

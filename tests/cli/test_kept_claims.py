@@ -211,6 +211,17 @@ def test_an_older_failure_opens_whole_and_is_not_upheld(upheld, name, status):
     assert upheld("report", path).status == 0
 
 
+@pytest.mark.parametrize(
+    ("system", "claim"), [("cache", "cache.lru"), ("catalog", "catalog.failover_async_loses")], ids=["claim", "witness"]
+)
+def test_an_inferred_model_does_not_refute_an_older_file_that_names_its_claim(upheld, system, claim):
+    header, *events = (OLDER / "reads-local-state.jsonl").read_text().splitlines(keepends=True)
+    origin = {"system": system, "note": f"the minimal failure of {claim} in {system} reference (kind), first shown"}
+    Path("older.jsonl").write_text(json.dumps(json.loads(header) | origin) + "\n" + "".join(events))
+    assert upheld("check", "older.jsonl", "--consistency", "linearizable").status == 1
+    assert check(upheld, "older.jsonl")[0] == 3
+
+
 def test_an_older_failure_is_presented_as_recorded(upheld):
     upheld("report", OLDER / "votes-twice.jsonl", "-o", "page.html")
     for output in (upheld("show", OLDER / "votes-twice.jsonl").out, Path("page.html").read_text()):
