@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any, Final
 
+import msgspec
 import numpy as np
 import numpy.typing as npt
 
@@ -287,10 +289,10 @@ def _body(body: Value) -> str:
 def _label_and_text(note: Note) -> tuple[str, str]:
     """Return the label and the description of a note, without the prefix that the trace gives to upheld's kinds."""
     if note.kind == PROPERTY:
-        facts: Any = note.facts
-        result = PropertyResult(*facts)
-        return result.name, f"{result.name}(run) → {result.describe() or 'holds'}"
-    if note.kind == OUTPUT:
+        with suppress(msgspec.ValidationError):  # a note from a file may have any facts
+            result = msgspec.convert(note.facts, PropertyResult)
+            return result.name, f"{result.name}(run) → {result.describe() or 'holds'}"
+    if note.kind == OUTPUT and note.facts:
         return "output", f"prints {note.facts[0]}"
     return note.kind.removeprefix("upheld."), note.describe().removeprefix("upheld.")
 

@@ -150,6 +150,7 @@ def test_a_kept_file_is_not_followed(upheld):
         '{"time":3000000,"node":"n1","facts":["c"]}',
         '{"time":"soon","node":"n1","kind":"cached","facts":["c"]}',
         '{"time":3000000,"node":"n1","kind":"cached","facts":["c"],"fields":7}',
+        '{"time":100000000000000000000,"node":"n1","kind":"cached","facts":["c"]}',
     ],
 )
 @pytest.mark.parametrize("command", ["check", "check --lenient", "show", "report"])
@@ -159,6 +160,22 @@ def test_a_malformed_note_is_an_error_with_its_line(upheld, note, command):
     Path("bad.jsonl").write_text("\n".join(lines) + "\n")
     result = upheld(*command.split(), "bad.jsonl")
     assert (result.status, "bad.jsonl, line 5" in result.err) == (2, True), result
+
+
+@pytest.mark.parametrize(
+    ("cited", "status"),
+    [
+        pytest.param([1], 2, id="too short"),
+        pytest.param([1, "n1", "leads", 3], 2, id="facts are no array"),
+        pytest.param([1, "n1", "leads", [], 7], 2, id="fields are no object"),
+        pytest.param([1, "n1", "upheld.property", [1, 2]], 0, id="property with other facts"),
+        pytest.param([1, "n1", "upheld.output", []], 0, id="output without a line"),
+    ],
+)
+def test_a_note_that_the_header_cites_is_drawn_or_rejected(upheld, cited, status):
+    claims = [{"claim": "own", "verdict": "refuted", "anomaly": {"kind": "own", "facts": [cited]}}]
+    result = upheld("report", edit(EXPIRED, claims=claims))
+    assert (result.status, "edited.jsonl, line 1" in result.err) == (status, status == 2), result
 
 
 @pytest.mark.parametrize("name", ["votes-twice", "counts-a-stale-grant+without-pre-vote"], ids=["monitor", "mapping"])

@@ -8,17 +8,25 @@ import msgspec
 
 from ...errors import MalformedHistory
 from ...kept import RunRecord
+from .notes import decode_note
 
 RECORD_FIELD: Final = "upheld_run"
 """It holds a `RunRecord`, and is not part of the history's `Header`."""
+
+_CITED_FIELDS: Final = ("time", "node", "kind", "facts", "fields")
+"""The items of a note that an anomaly cites. The last is optional."""
 
 
 def decode_record(value: Any) -> RunRecord:
     """Return the record in the header's field, or raise `MalformedHistory`."""
     try:
-        return msgspec.convert(value, RunRecord)
+        record = msgspec.convert(value, RunRecord)
     except msgspec.ValidationError as error:
         raise MalformedHistory(str(error), field=RECORD_FIELD) from error
+    cited = (note for claim in record.claims if claim.anomaly for note in claim.anomaly.facts)
+    for fields in (*record.diagnostics, *(dict(zip(_CITED_FIELDS, each, strict=False)) for each in cited)):
+        decode_note(fields)
+    return record
 
 
 def require_whole(record: RunRecord, events: int, notes: int, last_line: int) -> None:

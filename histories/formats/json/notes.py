@@ -10,6 +10,7 @@ from typing import Any
 from ...errors import MalformedHistory
 from ...trace import NO_FIELDS, Note
 from ...values import DEPTH_MAX, Map, freeze, to_json
+from ..parsing.timestamps import TIME_MAX
 
 
 def encode_note(note: Note) -> bytes:
@@ -31,6 +32,8 @@ def decode_note(fields: dict[str, Any], depth_max: int = DEPTH_MAX) -> Note:
     for name, kind in (("time", int), ("node", str), ("kind", str), ("facts", list)):
         if type(fields.get(name)) is not kind:
             raise MalformedHistory(f"missing, or not of type {kind.__name__}", field=name)
+    if abs(fields["time"]) >= TIME_MAX:
+        raise MalformedHistory("out of range", field="time")
     facts = tuple(freeze(fact, depth_max=depth_max) for fact in fields["facts"])
     named = freeze(fields["fields"], depth_max=depth_max + 1) if "fields" in fields else NO_FIELDS
     if not isinstance(named, Map):
