@@ -43,6 +43,8 @@ def recheck(
         return assess(history, question) if is_overridden else _saved_verdicts(run, saved)
     if is_overridden:
         return assess(required.history, _complete(question, required))
+    if (record := run.record()) and len(history) < record.events:  # the file was cut short
+        return _saved_verdicts(run, saved)
     try:
         result = _check(required, question)
     except UsageError:  # the user's checker may have named its own consistency model

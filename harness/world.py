@@ -11,9 +11,10 @@ from __future__ import annotations
 
 import os
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass
+from functools import cached_property
 from importlib import import_module
 from pathlib import Path
 from typing import Any, ClassVar, Final, Generic, Literal, TypeAlias, TypeVar
@@ -405,7 +406,11 @@ class SavedRun:
 
     def trace(self) -> Trace:
         """Return the trace, which is empty if the world saved none."""
-        return read_trace(path) if (path := self.folder / TRACE_FILE).is_file() else Trace()
+        return Trace() if self._trace is None else self._trace
+
+    @cached_property
+    def _trace(self) -> Trace | None:
+        return read_trace(path) if (path := self.folder / TRACE_FILE).is_file() else None
 
     def steps(self) -> StepRecord | None:
         """Return the record of steps, or None if the run was saved without one."""
@@ -428,17 +433,16 @@ class SavedRun:
         """Return the run's claims, record and notes, or None if its world does not test claims."""
         if not self.has_claims:
             return None
-        trace = self.trace() if (self.folder / TRACE_FILE).is_file() else None
-        path = self.folder / VERDICTS_FILE
-        try:
+        with _reading_evidence(self.folder / VERDICTS_FILE):
             claims = msgspec.convert(self.verdicts(), tuple[RecordedVerdict, ...])
-            path = self.folder / RECORD_FILE
-            if not path.is_file():
-                return KeptEvidence.of_older(claims, trace)
-            record = msgspec.json.decode(path.read_bytes(), type=RunRecord)
-        except (OSError, UnicodeError, RecursionError, msgspec.DecodeError) as error:
-            raise UsageError(f"{path}: {error}. Replay the run's plan to save it again") from error
-        return KeptEvidence(msgspec.structs.replace(record, claims=claims), trace)
+        if (record := self.record()) is None:
+            return KeptEvidence.of_older(claims, self._trace)
+        return KeptEvidence(msgspec.structs.replace(record, claims=claims), self._trace)
+
+    def record(self) -> RunRecord | None:
+        """Return the record of the run without its claims, or None if it was saved without one."""
+        with _reading_evidence(path := self.folder / RECORD_FILE):
+            return msgspec.json.decode(path.read_bytes(), type=RunRecord) if path.is_file() else None
 
     def _mark_sometimes(self, verdicts: list[dict[str, Any]]) -> None:
         """Add `is_sometimes` to the verdicts of *sometimes* claims that an earlier release saved."""
@@ -455,6 +459,14 @@ class SavedRun:
     def known_world(self) -> AnyWorld:
         """Return the run's world if it is built in or registered, and otherwise `World` for its default methods."""
         return load_world(self.world) if self.world in _BUILT_IN else _REGISTERED.get(self.world, World)
+
+
+@contextmanager
+def _reading_evidence(path: Path) -> Iterator[None]:
+    try:
+        yield
+    except (OSError, UnicodeError, RecursionError, msgspec.DecodeError) as error:
+        raise UsageError(f"{path}: {error}. Replay the run's plan to save it again") from error
 
 
 _WORLD_BY_PLAN_FILE: Final = {"stress.json": "threads", "sql.json": "sql", "behavior.json": "model-based"}

@@ -272,6 +272,17 @@ def test_a_saved_run_is_decided_from_its_trace(upheld, is_older):
     assert "was recorded, and not decided again" in upheld("show", trace.parent).out
 
 
+def test_a_saved_pass_of_the_users_claim_needs_its_whole_history(upheld):
+    run = shutil.copytree(STORED / "7083c47c/pair/as-written-pair.linearizable-0", Path("run"))
+    header, *events = (run / "history.jsonl").read_text().replace('null,"time":41', '26,"time":41').splitlines(True)
+    (saved,) = json.loads((run / "verdicts.json").read_text())
+    (run / "verdicts.json").write_text(json.dumps([saved | {"verdict": "upheld", "anomaly": None}]))
+    (run / "record.json").write_text(json.dumps({"events": len(events), "notes": 0}))
+    for kept, status in ((events, 0), (events[:-1], 3)):
+        (run / "history.jsonl").write_text(header + "".join(kept))
+        assert upheld("check", run).status == status
+
+
 @pytest.mark.slow
 def test_a_schedule_is_decided_with_the_claim_of_its_scope(upheld):
     assert upheld("exhaust", "raft-kv", "--mutant", "votes-twice").status == 1
