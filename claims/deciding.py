@@ -66,6 +66,16 @@ class Decision:
         has_failed = self.recorded is not None and self.recorded.verdict == "refuted"
         return has_failed and isinstance(self.verdict, Undecided)
 
+    @property
+    def claim_verdict(self) -> Verdict:
+        """The verdict of the claim, which a witness upholds."""
+        verdict = self.verdict
+        if not self.is_sometimes or isinstance(verdict, Undecided):
+            return verdict
+        if isinstance(verdict, Refuted):
+            return Upheld(verdict.anomaly, **finding_fields(verdict))
+        return Undecided(NO_WITNESS, **finding_fields(verdict))
+
     def describe(self) -> dict[str, Any]:
         """Return the verdict in the form in which a run saves it."""
         if not self.name:
@@ -92,18 +102,9 @@ def check_claim(path: str | os.PathLike[str], claim: str | None = None) -> Verdi
     decisions = decide_claims(history, run, [claim] if claim else ())
     if not decisions:
         raise input_error(path, "it names no claim; pass one, or call check_linearizability or check_consistency")
-    verdicts = [_to_claim_verdict(each) for each in decisions]
+    verdicts = [each.claim_verdict for each in decisions]
     first = verdicts[0]
     return most_severe(verdicts, first if isinstance(first, Upheld) else Upheld())
-
-
-def _to_claim_verdict(decision: Decision) -> Verdict:
-    verdict = decision.verdict
-    if not decision.is_sometimes or isinstance(verdict, Undecided):
-        return verdict
-    if isinstance(verdict, Refuted):
-        return Upheld(verdict.anomaly, **finding_fields(verdict))
-    return Undecided(NO_WITNESS, **finding_fields(verdict))
 
 
 def decide_claims(

@@ -8,6 +8,7 @@ import pytest
 
 from upheld import Refuted, Undecided, Upheld, UsageError, check_claim, read_history
 from upheld.histories import kept_files
+from upheld.testing.fixtures import CheckHistory
 
 ROOT = Path(__file__).resolve().parents[2]
 CORPUS, STORED = ROOT / "histories" / "corpus", ROOT / "tests" / "stored" / "kept"
@@ -57,6 +58,16 @@ def test_a_witness_upholds_its_claim(upheld):
     status, verdict = check(upheld, WITNESS)
     assert (status, verdict["is_witness"]) == (0, True)
     assert isinstance(check_claim(WITNESS), Upheld)
+
+
+def test_the_fixture_decides_the_claim_unless_it_is_asked_another_question(tmp_path):
+    check_history = CheckHistory(tmp_path)
+    for history in (EXPIRED, read_history(EXPIRED)):
+        with pytest.raises(pytest.fail.Exception, match="TTL"):
+            check_history(history)
+    check_history(WITNESS)
+    check_history(EXPIRED, "kv")
+    check_history(EXPIRED, consistency="linearizable")
 
 
 def test_a_model_asks_its_own_question(upheld):
