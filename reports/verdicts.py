@@ -17,6 +17,12 @@ from .coverage import render_coverage
 from .text import WITNESS, Headed, Passage, Prose, StyledLine, indented, tally, verdict_part
 
 
+def list_recorded_notes(verdict: Mapping[str, Any]) -> list[str]:
+    """Return the note that a verdict is only recorded, or nothing if it was decided again."""
+    reason = verdict.get("not_decided")
+    return [f"this verdict was recorded, and not decided again: {reason}"] if reason else []
+
+
 def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:
     """Render a verdict: the outcome, method and operation count on one line, then the explanation or reason, and notes.
 
