@@ -15,6 +15,9 @@ from .header import Header
 from .node_error import NodeError
 from .trace import Trace
 
+RECORD_FIELD: Final = "upheld_run"
+"""The field of a file's header that holds a `RunRecord`. It is not part of the history's `Header`."""
+
 _OLDER_NOTE: Final = re.compile(
     r"(?:the minimal|a scripted) failure of (?P<claim>\S+) in \S+ \S+(?: \((?P<kind>\S+)\),|:) "
 )

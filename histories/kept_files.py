@@ -17,10 +17,10 @@ from typing import Final
 import msgspec
 
 from .formats.json import jsonl
-from .formats.json.kept_header import RECORD_FIELD, decode_record
+from .formats.json.kept_header import decode_record
 from .formats.json.notes import encode_note
 from .history import History
-from .kept import RecordedVerdict, RunRecord
+from .kept import RECORD_FIELD, RecordedVerdict, RunRecord
 from .masking import current_masker
 from .trace import Note
 from .values import to_json

@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from ..event import Kind
+from ..kept import RECORD_FIELD
 from ..values import to_json
-from .json.kept_header import RECORD_FIELD
 from .log_lines import LOG_PREFIX, has_broken_object, is_log_line, repr_to_json, try_decode
 from .transactions import is_transaction_event
 

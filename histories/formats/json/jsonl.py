@@ -24,6 +24,7 @@ from ...errors import MalformedHistory, UsageError
 from ...event import NOTHING, Event, Missing
 from ...header import EMPTY_HEADER, Header
 from ...io.sources import Source
+from ...kept import RECORD_FIELD
 from ...values import DEPTH_HINT, Map, to_json
 from ..codec import PartialHistory
 from ..line_based.fields import FIELDS, abbreviate, add_fields, as_integer, decode, frozen_field
@@ -33,7 +34,7 @@ from ..line_based.writer import format_lines, optional_field, time_field, traili
 from ..parsing.timestamps import TIME_MAX
 from ..transactions import is_transaction_event
 from .fast_path import add_json_lines
-from .kept_header import RECORD_FIELD, decode_record
+from .kept_header import decode_record
 from .notes import decode_note
 from .positions import index_is_position, with_position
 

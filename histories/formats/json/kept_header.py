@@ -7,11 +7,8 @@ from typing import Any, Final
 import msgspec
 
 from ...errors import MalformedHistory
-from ...kept import RunRecord
+from ...kept import RECORD_FIELD, RunRecord
 from .notes import decode_note
-
-RECORD_FIELD: Final = "upheld_run"
-"""It holds a `RunRecord`, and is not part of the history's `Header`."""
 
 _CITED_FIELDS: Final = ("time", "node", "kind", "facts", "fields")
 """The items of a note that an anomaly cites. The last is optional."""
