@@ -110,7 +110,9 @@ def _is_stalled(stalls: Sequence[ActiveFault], note: Note, syncs_ns: int) -> boo
 
 
 class PromisedByQuorum(SafetyProperty):
-    """Checks that a majority has promised a ballot before it is accepted. The lowest ballot needs no promises.
+    """Checks that a majority has promised a ballot before it is accepted.
+
+    The lowest ballot of a slot needs no promises. It may differ between slots, as in Mencius.
 
     A node with an `interrupted` note may have promised without noting it, and counts as a voter from then on. A
     restored promise counts, because a crash may have prevented its note.
@@ -123,8 +125,8 @@ class PromisedByQuorum(SafetyProperty):
     def _begin(self) -> None:
         self._promises: dict[tuple[Ballot, int | None], dict[str, Note]] = {}
         self._interrupted: set[str] = set()
-        self._lowest: Ballot | None = None
-        self._unless_lowest: Anomaly | None = None  # the violation if a lower ballot appears later
+        self._lowest: dict[int | None, Ballot] = {}  # by slot, or None for the notes that cover all slots
+        self._unless_lowest: dict[int | None, tuple[Ballot, Anomaly]] = {}  # violations if a lower ballot appears
 
     def observe(self, note: Note, /) -> Anomaly | None:
         """Record a promise, or count the promises for an acceptance."""
@@ -133,20 +135,28 @@ class PromisedByQuorum(SafetyProperty):
         if note.kind not in {"promised", "accepted", "restored"}:
             return None
         ballot, slot = ballot_of(note), slot_of(note)
-        if self._lowest is None or ballot < self._lowest:
-            self._lowest = ballot
-            if self._unless_lowest is not None:
-                return self._unless_lowest
+        if anomaly := self._record_ballot(ballot, slot):
+            return anomaly
         if note.kind != "accepted":
             self._promises.setdefault((ballot, slot), {}).setdefault(note.node, note)
             return None
         if 2 * len(self._interrupted) > len(self.nodes):
             return None
-        if ballot == self._lowest:
-            self._unless_lowest = self._unless_lowest or self._count_promises(note, ballot, slot)
+        anomaly = self._count_promises(note, ballot, slot)
+        if ballot > min(self._lowest[slot], self._lowest.get(None, ballot)):
+            self.checked += 1
+            return anomaly
+        if anomaly is not None:
+            self._unless_lowest.setdefault(slot, (ballot, anomaly))
+        return None
+
+    def _record_ballot(self, ballot: Ballot, slot: int | None) -> Anomaly | None:
+        """Return the violation of an earlier acceptance whose ballot now turns out not to be the lowest of its slot."""
+        if slot in self._lowest and self._lowest[slot] <= ballot:
             return None
-        self.checked += 1
-        return self._count_promises(note, ballot, slot)
+        self._lowest[slot] = ballot
+        excused = self._unless_lowest.values() if slot is None else filter(None, [self._unless_lowest.get(slot)])
+        return next((anomaly for higher, anomaly in excused if ballot < higher), None)
 
     def _count_promises(self, note: Note, ballot: Ballot, slot: int | None) -> Anomaly | None:
         promises = self._promises.get((ballot, None), {}) | self._promises.get((ballot, slot), {})

@@ -19,8 +19,8 @@ class PaxosTruth(Truth):
         self.promises = defaultdict(set)  # the slots and ballots of each node
         self.bounds = defaultdict(set)  # the same, with the acceptances that count as promises
         self.votes = defaultdict(lambda: defaultdict(set))  # the nodes of each slot, and ballot and value
-        self.ballots = set()
-        self.unprepared = set()  # the ballots that were accepted without enough promises
+        self.ballots = defaultdict(set)  # by slot
+        self.unprepared = set()  # the slots and ballots that were accepted without enough promises
         self.proposals = set()
         self.decisions = {}
         self.acknowledgements = set()
@@ -30,9 +30,10 @@ class PaxosTruth(Truth):
         for at, bound in self.bounds[node.name]:
             if at == slot or ALL_SLOTS in (at, slot):
                 self.require("promises_kept", ballot >= bound, is_visible=is_visible)
-        self.ballots.add(ballot)
-        # A ballot that has no lower one in the run may be the lowest of the protocol.
-        self.require("promised_by_quorum", not self.unprepared, is_visible=self.unprepared - {min(self.ballots)})
+        self.ballots[slot].add(ballot)
+        # A ballot that has no lower one in its slot may be the lowest that the protocol uses there.
+        is_visible = any(each > min(self.ballots[at] | self.ballots[ALL_SLOTS]) for at, each in self.unprepared)
+        self.require("promised_by_quorum", not self.unprepared, is_visible=is_visible)
 
     def promised(self, node, ballot, slot):
         self.check_promises(node, ballot, slot)
@@ -42,7 +43,7 @@ class PaxosTruth(Truth):
     def accepted(self, node, slot, ballot, value):
         promisers = {name for name in self.nodes if self.promises[name] & {(slot, ballot), (ALL_SLOTS, ballot)}}
         if ballot != FIRST_BALLOT and not is_majority(promisers, self.nodes):
-            self.unprepared.add(ballot)
+            self.unprepared.add((slot, ballot))
         votes = self.votes[slot]
         # A node notes its acceptances again when it starts, so a repeated one proves nothing.
         self.check_promises(node, ballot, slot, is_visible=node.name not in votes[ballot, value])
