@@ -36,12 +36,14 @@ class Report(NamedTuple):
         rows: The operations that returned it.
         result: The result in the form that the reporting model returns.
         meaning: What it reports, such as `says whether the set changed`.
+        remedy: The clause that says how to have it checked, with its semicolon, or "".
     """
 
     action: str
     rows: Mask
     result: Value
     meaning: str
+    remedy: str = ""
 
 
 def find_reports(view: OperationView, model: Model[Any]) -> tuple[Model[Any], list[Report]]:
@@ -74,11 +76,20 @@ def find_reports(view: OperationView, model: Model[Any]) -> tuple[Model[Any], li
                 reports.append(Report(action, rows, result, "is the previous total"))
             else:
                 reporting = Reporting(reporting, action, lambda _, after: after)
-                reports.append(Report(action, rows, result, "is the new total"))
+                remedy = _advise_total(view, model, action)
+                reports.append(Report(action, rows, result, "is the new total", remedy))
         elif type(result) is int and isinstance(model, Queue) and recorded_names(view, action) <= {"lpush", "rpush"}:
             reporting = Reporting(reporting, action, lambda _, after: len(after))
             reports.append(Report(action, rows, result, "is the new length"))
     return reporting, reports
+
+
+def _advise_total(view: OperationView, model: Model[Any], action: str) -> str:
+    """Return the clause that names the option under which an update of a counter returns the new total."""
+    if not isinstance(model, ConfigurableCounter):
+        return ""
+    verb = "increment" if model.meanings[action].sign > 0 else "decrement"
+    return f"if it is the total, pass --actions {view.recorded_actions(action)[0]}={verb}-and-get; "
 
 
 def _find_constant(view: OperationView, action: str) -> tuple[Mask, bool | int] | None:
@@ -86,7 +97,9 @@ def _find_constant(view: OperationView, action: str) -> tuple[Mask, bool | int] 
     recorded = view.raw_result
     updates = view.has_action(action) & view.is_ok
     is_echo = (recorded == view.raw_argument) | (recorded == view.argument)
-    dropped = updates & view.has_type(recorded, bool, int) & ~is_echo & ~view.has_value(view.result)
+    is_echo &= ~view.had_action("SADD", "SREM")  # These return a count, even for the element 1.
+    is_unchecked = ~view.has_value(view.result) | (view.result == view.argument)
+    dropped = updates & view.has_type(recorded, bool, int) & ~is_echo & is_unchecked
     if (recorded[dropped] == view.key[dropped]).all():
         return None
     match [*view.distinct(recorded[dropped]).items()]:

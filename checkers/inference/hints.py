@@ -13,7 +13,7 @@ from typing import Any, Final
 from ...histories.field_names import split_words
 from ...histories.values import Map, Value, to_json
 from ...specs.model import Model
-from .decisions import quote
+from .decisions import quote, unchecked
 from .grammar import CAS_ACTIONS, KEY_ONLY_ACTIONS, READ_ACTIONS, SET_ACTIONS, VALUE_ACTIONS
 from .stored import StoredValues, collection_reads, kind_of, observed_values, shape_of
 from .view import NOTHING, Mask, OperationView
@@ -43,6 +43,15 @@ def note_type_confusion(view: OperationView) -> tuple[str, ...]:
             )
             return (note,)
     return ()
+
+
+def doubt_converted_reads(view: OperationView) -> None:
+    """Given such a note, record the reads as ambiguous unless one returned a written value with its own type."""
+    written = {*_scalars(view.distinct_arguments(*VALUE_ACTIONS, *CAS_ACTIONS))}
+    if written.isdisjoint(_scalars(view.distinct_results(*KEY_ONLY_ACTIONS))):
+        reason = "the store or its client may convert between numbers and text"
+        decision = unchecked("result", reason, "record written and read values with one type", is_ambiguous=True)
+        view.apply(decision, view.has_action(*KEY_ONLY_ACTIONS) & view.has_type(view.result, int, str, tuple))
 
 
 def _scalars(values: Sequence[Value]) -> Iterator[int | str]:

@@ -36,7 +36,14 @@ from .decisions import SAME_FORM, Decision, Unclear, unchecked
 from .empty_runs import is_empty_run
 from .fields import account_for_transaction_ids
 from .grammar import REQUEST_ACTIONS, VALUE_ACTIONS
-from .hints import find_doubtful_set, find_mismatch, note_type_confusion, suggest_omitting, unwritten_reads
+from .hints import (
+    doubt_converted_reads,
+    find_doubtful_set,
+    find_mismatch,
+    note_type_confusion,
+    suggest_omitting,
+    unwritten_reads,
+)
 from .named_checkers import NAMED_CHECKERS, choose_checker
 from .names import names_in, rename_actions
 from .requests import (
@@ -296,7 +303,9 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     workload = workload or (named_workload(model) if model else _choose_workload(view))
     if isinstance(workload.model, Counter):
         interpret_sums(view, ["read"])
-    view.notes += note_type_confusion(view)
+    if notes := note_type_confusion(view):
+        view.notes += notes
+        doubt_converted_reads(view)
     is_comparable = workload.name and workload.name != WRITE_SET_NAME and not workload.problem
     if is_comparable and (mismatch := find_mismatch(view, model)):
         decision = unchecked("result", "it does not resemble the written values", SAME_FORM, is_ambiguous=True)

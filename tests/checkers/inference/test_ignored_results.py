@@ -175,3 +175,31 @@ def test_an_unknown_result_of_a_versioned_put_may_be_a_refusal(model, result, ex
 def test_an_unknown_read_of_a_counter_is_not_zero(consistency, last, expected, read):
     recorded = history(f"0 add 1 -> OK; 0 {read} -> null; 0 final-read -> {last}", nil_read="unknown")
     assert isinstance(check_consistency(recorded, consistency, "counter"), expected)
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ('0 write 1 -> OK; 0 read -> "1"', Undecided),
+        ('0 add 1 -> OK; 0 read -> ["1"]', Undecided),
+        ('0 write 1 -> OK; 0 read -> 1; 0 read -> "1"', Refuted),
+        ('0 write 1 -> OK; 0 read -> "1"; 0 write 2 -> OK; 0 read -> "2"', Undecided),
+    ],
+)
+def test_a_store_may_return_numbers_as_text(text, expected):
+    assert isinstance(check_linearizability(history(text)), expected)
+
+
+@pytest.mark.parametrize(("second", "expected"), [(1, Undecided), (2, Upheld)])
+def test_the_count_of_sadd_is_no_echo_of_the_element_one(second, expected):
+    recorded = history(f"0 SADD 1 -> 1; 0 SADD {second} -> 1; 0 SISMEMBER 1 -> 1")
+    assert isinstance(check_linearizability(recorded), expected)
+
+
+@pytest.mark.parametrize("read", ["", "0 read -> 2"])
+def test_increments_that_all_return_one_name_the_option_that_checks_them(read):
+    recorded = history(f"0 increment -> 1; 1 increment -> 1; {read}")
+    verdict = check_linearizability(recorded)
+    assert isinstance(verdict, Undecided)
+    assert "--actions increment=increment-and-get" in str(verdict)
+    assert isinstance(check_linearizability(recorded, actions={"increment": "increment-and-get"}), Refuted)
