@@ -243,6 +243,8 @@ class _Session:
     def _decide_claims(self, history: History, run: SavedRun | None, question: Question) -> list[dict[str, Any]]:
         """Return the verdicts of the claims that `--claim` or the input names, or none if another check applies."""
         names = self.given.get("claim", ())
+        if self.is_overridden and history.kept and not self.is_batch:
+            self.output.print_note("these options check only the history; omit them to decide the file's claims")
         if self.is_overridden or not (names or run or history.kept):
             return []
         from ..claims.deciding import decide_claims

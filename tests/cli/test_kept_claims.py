@@ -72,7 +72,9 @@ def test_the_fixture_decides_the_claim_unless_it_is_asked_another_question(tmp_p
 
 def test_a_model_asks_its_own_question(upheld):
     assert upheld("check", EXPIRED).status == 1
-    assert upheld("check", EXPIRED, "--model", "kv").status == 0
+    result = upheld("check", EXPIRED, "--model", "kv")
+    assert result.status == 0
+    assert "these options check only the history" in result.err
     assert "1 upheld" in upheld("show", EXPIRED, "--model", "kv").out
     assert upheld("check", EXPIRED, "--model", "kv", "--claim", "cache.ttl").status == 2
 

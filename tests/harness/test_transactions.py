@@ -14,6 +14,7 @@ from probing import EXAMPLES
 
 import upheld as api
 from upheld import Refuted, Undecided, Upheld, UsageError, exercise, parse, stress
+from upheld.checkers.linearizability import LinearizabilityCheck
 from upheld.checkers.verdict import describe
 from upheld.harness.transactions import with_transaction_counts
 from upheld.specs.objects import model_named
@@ -79,7 +80,7 @@ def test_sequential_model_reads_an_empty_list(read, expected):
         0 invoke txn [["r",0,null],["append",0,1],["r",0,null]]
         0 ok txn [["r",0,{read}],["append",0,1],["r",0,[1]]]
     """)
-    assert isinstance(api.Linearizable("list-append").check(history), expected)
+    assert isinstance(LinearizabilityCheck("list-append").check(history), expected)
 
 
 # --- exercise and the pytest fixtures
