@@ -144,10 +144,12 @@ def set_history(seed: int, *, reports_changes: bool, wrong_at: int | None) -> Hi
     """Return overlapping calls on a growing set, each of which takes effect at its invocation or its completion."""
     rng, members, running, events = Random(seed), set(), {}, []
 
-    def apply(action: str, element: int) -> bool:
+    def apply(action: str, element: int) -> bool | str:
         was_member = element in members
         {"add": members.add, "remove": members.discard, "contains": bool}[action](element)
-        return was_member if action == "contains" else not reports_changes or was_member != (action == "add")
+        if action == "contains":
+            return was_member
+        return was_member != (action == "add") if reports_changes else "OK"
 
     for number in range(600):
         if (process := rng.randrange(4)) not in running:

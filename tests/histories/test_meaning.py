@@ -236,7 +236,8 @@ def test_a_process_that_is_spelt_with_digits_is_a_client_and_another_one_than_th
 
 @pytest.mark.parametrize("seen", ["true", "1.5", '"1"'])
 def test_values_compare_as_json_by_type(seen: str) -> None:
-    assert verdict(f"0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read {seen}") is Refuted
+    written_and_read = "0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read 1"
+    assert verdict(f"{written_and_read}\n1 invoke read\n1 ok read {seen}") is Refuted
 
 
 def test_an_array_that_was_read_where_plain_values_were_written_is_questioned() -> None:

@@ -15,6 +15,7 @@ from upheld.histories.errors import UsageError
 from upheld.histories.event import MISSING, NOTHING, Event, Kind, echoes_argument
 from upheld.histories.files import read_history, read_trace, write_history
 from upheld.histories.formats import trace as trace_codec
+from upheld.histories.formats.parsing.timestamps import TIME_MAX
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse, render
 from upheld.histories.trace import Note, Trace
@@ -160,7 +161,8 @@ def test_fields_have_a_fixed_order_and_unknown_ones_survive(tmp_path: Path) -> N
 
 
 facts = st.lists(values(), max_size=3).map(tuple)
-notes = st.tuples(st.integers(), TEXT, st.sampled_from(["term", "start"]), facts).map(lambda parts: Note(*parts))
+times = st.integers(1 - TIME_MAX, TIME_MAX - 1)
+notes = st.tuples(times, TEXT, st.sampled_from(["term", "start"]), facts).map(lambda parts: Note(*parts))
 
 
 @given(st.lists(notes, max_size=5), st.lists(TEXT, max_size=3))

@@ -8,6 +8,7 @@ from typing import Any, TypeAlias
 from msgspec.structs import replace
 
 from ....checkers.assess import assess
+from ....checkers.coverage import account_for_input
 from ....checkers.linearizability import LinearizabilityCheck
 from ....checkers.step_limits import check_with_recheck
 from ....checkers.verdict import Refuted, Undecided, is_vacuous
@@ -129,7 +130,7 @@ def _check_history(events: Sequence[Event], model: Model[Any], levels: str | Non
     if levels:
         verdict = check_with_recheck(lambda: assess(history, model=model, consistency=levels).verdict)
     else:  # The events were made in the model's form, so there is nothing to interpret.
-        verdict = check_with_recheck(lambda: LinearizabilityCheck(model).check(history))
+        verdict = check_with_recheck(lambda: account_for_input(LinearizabilityCheck(model).check(history), history))
     return verdict if isinstance(verdict, Refuted | Undecided) and not is_vacuous(verdict) else None
 
 
