@@ -14,7 +14,7 @@ SCALE = float(os.environ.get("UPHELD_SCALE") or 0.2)
 FULL_FACTOR = 20
 """The full size of a test that does not give one, as a multiple of its normal size."""
 
-EXTRA_SEEDS_MAX = 2_000
+EXTRA_SEEDS_MAX = 10_000
 
 
 def take_seed() -> int | None:
