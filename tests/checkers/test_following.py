@@ -186,16 +186,18 @@ def test_a_followed_set_gets_the_verdict_of_the_whole_history(reports_changes, s
         pytest.param(("contains", 3, False), "refuted", id="old element is lost"),
         pytest.param(("read", None, [*range(401)]), "refuted", id="first whole read has an extra element"),
         pytest.param(("remove", 0, False), "refuted", id="first reported change is wrong"),
+        pytest.param(("add", 3, True), "undecided", id="old element is reported as new"),
     ],
 )
 def test_a_growing_set_is_followed_without_rereading(last, expected) -> None:
     with Follower("set", window=100) as follower:
+        follower.add_lines(operation_lines("add", 1, result=True))
         follower.add_lines(operation_lines("remove", 1, result=True) + operation_lines("contains", 1, result=False))
         for number in range(400):
             follower.add_lines(operation_lines("add", number, result=True))
             follower.add_lines(operation_lines("contains", number // 2, result=True))
         verdict = follower.verdict()
         assert (verdict.method, follower.operations_in_memory < 50) == ("online checking", True)
-        assert [each.count for each in verdict.coverage if each.name == "add.result"] == [400]
+        assert [each.count for each in verdict.coverage if each.name == "add.result"] == [401]
         follower.add_lines(operation_lines(*last))
         assert verdict_name(follower.verdict()) == expected
