@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 import pytest
 
@@ -23,5 +24,8 @@ def test_a_run_is_judged_as_its_trace_is(mutants: tuple[str, ...], expected: str
     verdict = Refines(MAP)(evidence)
     assert verdict_name(verdict) == expected
     other = check_logs(MAP, {"trace": notes(evidence.trace)})
+    if expected == "refuted":  # only a run has notes to cite
+        assert [note.kind for note in verdict.anomaly.facts] == ["concluded"]
+        verdict = replace(verdict, anomaly=replace(verdict.anomaly, facts=()))
     place = re.compile(r"\(trace, \w+ \d+\)")  # Refines names the line of the saved trace
     assert place.sub("", repr(verdict)) == place.sub("", repr(other))
