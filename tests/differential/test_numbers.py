@@ -111,7 +111,7 @@ def test_a_model_takes_a_float_as_its_initial_value(name, initial):
         ("1", "1.5", Refuted),
         ("true", "1.0", Refuted),
         ("[0.0]", "[false]", Refuted),
-        ('"1"', "1.0", Refuted),
+        ('"1"', "1.0", Undecided),  # a client may have converted it
     ],
 )
 def test_read_after_write(written, read, expected):
