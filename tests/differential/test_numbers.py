@@ -11,6 +11,7 @@ from upheld import (
     Follower,
     Linearizable,
     Refuted,
+    Undecided,
     Upheld,
     check_linearizability,
     parse,
