@@ -6,6 +6,7 @@ import io
 import json
 import re
 import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -560,7 +561,10 @@ def test_message_in_flight_is_not_lost() -> None:
         pytest.param(None, "1" + "+1" * 900, "x = 1" + "+1" * 900, id="too deep to print"),
     ],
 )
-def test_compact_change(old: str | None, new: str, expected: str) -> None:
+def test_compact_change(old: str | None, new: str, expected: str, request: pytest.FixtureRequest) -> None:
+    # An earlier test may have raised the limit.
+    request.addfinalizer(partial(sys.setrecursionlimit, sys.getrecursionlimit()))
+    sys.setrecursionlimit(1_000)
     assert format_compact_change(Change((".x",), old, new)) == expected
 
 
