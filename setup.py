@@ -17,7 +17,7 @@ from setuptools_rust import Binding, RustExtension
 
 IS_FREE_THREADED = bool(sysconfig.get_config_var("Py_GIL_DISABLED"))
 IS_PURE = os.environ.get("UPHELD_ENGINE") == "pure"
-STUB_BUILD = runpy.run_path("harness/services/stub.py")
+STUB_BUILD = runpy.run_path("harness/services/description/stub.py")
 
 
 def list_rust_extensions() -> list[RustExtension]:

@@ -24,7 +24,7 @@ from typing import Final, TypeAlias
 
 from ..harness.modules import import_plugin, names_module, names_service, origin_of_file, split_origin
 from ..harness.plan import Plan
-from ..harness.services.definition import Service
+from ..harness.services.description.definition import Service
 from ..harness.system import System
 from ..harness.traits import USER_TRAITS
 from ..histories.errors import UsageError, no_such

@@ -12,8 +12,8 @@ from ..harness.commands.node_names import resolve_alias
 from ..harness.exhaustive.recording import record_schedule, run_schedule_to_step
 from ..harness.exhaustive.schedule import ScheduledPlan
 from ..harness.plan import Plan
-from ..harness.services.debugging import DebugSession, Stop
 from ..harness.services.diagnostics import machine_of
+from ..harness.services.processes.debugging import DebugSession, Stop
 from ..harness.steps.recorder import Breakpoint
 from ..harness.steps.simulated import record_steps, run_to_step
 from ..harness.system import System

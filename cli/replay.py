@@ -139,7 +139,7 @@ def _debug_steps(output: Output, path: Path, options: ReplayOptions, result: Any
     """Repeat a replay of simulated nodes in the debugger. Return whether the user let it finish."""
     from ..claims.exhaustive.world import ScheduleReplayResult
     from ..claims.worlds import open_plan_registry
-    from ..harness.services.debugging import DebuggerQuit
+    from ..harness.services.processes.debugging import DebuggerQuit
     from .debugging import debug_steps
 
     replayed = result.replayed if isinstance(result, ScheduleReplayResult) else result
@@ -157,7 +157,7 @@ def _replay_service(
 ) -> Status:
     """Replay with `breakpoint()` enabled, and with progress lines that leave the prompt alone."""
     from ..harness.plan import read_plan
-    from ..harness.services.debugging import DebuggerQuit, DebugSession, format_time
+    from ..harness.services.processes.debugging import DebuggerQuit, DebugSession, format_time
     from .debugging import locate_failure, parse_stop
 
     if debug_at is not None:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import Any, NoReturn
 
-from ..harness.services.debugging import DebuggerQuit
+from ..harness.services.processes.debugging import DebuggerQuit
 from ..harness.steps.tracer import Sources, is_copying
 from ..harness.system import Variant
 from ..histories.steps import Function

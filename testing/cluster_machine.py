@@ -30,7 +30,7 @@ from ..claims.scripts.services import planner_of, targets_of
 from ..claims.scripts.tracking import is_tracking, track
 from ..harness.faults.crash_causes import OPTIONAL_POWER_LOSS, POWER_LOSS
 from ..harness.plan import Fences
-from ..harness.services.definition import crashable_among
+from ..harness.services.description.definition import crashable_among
 from ..harness.services.plans.faults import fault_kinds, has_power_loss, names_power_loss
 from ..harness.shrinking.failure import find_move
 from ..harness.threads.hypothesis_api import StopTest, check_cluster_api, is_final_example

@@ -22,7 +22,7 @@ from ..claims.scripts.calls import StartedCall
 from ..claims.scripts.checking import ClusterCheckResult
 from ..claims.scripts.cluster import SimulatedCluster
 from ..harness.campaigns.source import describe_executables
-from ..harness.services.host import sharing_servers
+from ..harness.services.machines.host import sharing_servers
 from ..harness.shrinking.budget import EXECUTABLE_MACHINES, REPLAYS_MIN, SERVICE_MACHINES, WORK_MAX, WorkBudget
 from ..harness.threads.hypothesis_api import capture_reports, encode_example, is_final_example
 from ..histories.text import counted

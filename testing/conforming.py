@@ -11,7 +11,7 @@ from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.loading import program_origin, suite_origin
 from ..claims.suite_runs import SuiteResult, run_suite
 from ..harness.plan import Fences
-from ..harness.services.host import close_servers
+from ..harness.services.machines.host import close_servers
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..reports.conformance import render_suite

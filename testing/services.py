@@ -12,8 +12,8 @@ from ..claims.registry import Registry, load
 from ..claims.results import ClaimResult
 from ..claims.verification import run_system
 from ..harness.modules import origin_of_file
-from ..harness.services.definition import Service
-from ..harness.services.host import close_servers
+from ..harness.services.description.definition import Service
+from ..harness.services.machines.host import close_servers
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..reports.diagnosis import format_exceptions

@@ -16,7 +16,7 @@ import pytest
 
 import upheld
 from upheld import native
-from upheld.harness.services import stub
+from upheld.harness.services.description import stub
 
 CHECKOUT = Path(__file__).resolve().parent.parent
 INSTALLED = Path(str(upheld.__file__)).resolve().parent

@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from ...harness.services.definition import Service
+from ...harness.services.description.definition import Service
 from ...harness.system import Budget, System
 from ...histories.errors import UsageError
 from ...impl.conformance.crdts.adapter import CrdtAdapter

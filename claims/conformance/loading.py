@@ -18,7 +18,7 @@ from ...harness.programs.bridge.connection import Connection
 from ...harness.programs.bridge.pool import connect, forget_programs
 from ...harness.programs.go.package import GoPackage
 from ...harness.programs.labs.build import is_lab
-from ...harness.services.definition import Service
+from ...harness.services.description.definition import Service
 from ...harness.system import System
 from ...harness.traits import SUITE_TRAITS, TRAITS_ATTRIBUTE
 from ...histories.errors import UsageError

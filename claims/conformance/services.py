@@ -15,11 +15,11 @@ from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
-from ...harness.services.definition import Service
-from ...harness.services.nodes import ServiceClient
+from ...harness.services.description.definition import Service
+from ...harness.services.description.properties import refuse_properties
+from ...harness.services.machines.nodes import ServiceClient
 from ...harness.services.plans.faults import BASIC_FAULTS, ROT, fault_kinds, list_named
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
-from ...harness.services.properties import refuse_properties
 from ...harness.system import Budget, Experiment, System
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError

@@ -9,7 +9,7 @@ from typing import Any, Final
 from ...harness.campaigns.notes import NeededNotes
 from ...harness.faults.service_partitions import SERVICE_PARTITION
 from ...harness.programs.bridge.connection import Connection
-from ...harness.services.definition import Service
+from ...harness.services.description.definition import Service
 from ...harness.system import Budget, ClientFactory, System, Variant, Workload
 from ...histories.errors import UsageError, no_such
 from ...impl.conformance.log.core import LogCore

@@ -12,8 +12,8 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.plan import Plan
-from ...harness.services.observer import read_results
-from ...harness.services.properties import properties_of
+from ...harness.services.description.properties import properties_of
+from ...harness.services.machines.observer import read_results
 from ...harness.shrinking.failure import find_move
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError

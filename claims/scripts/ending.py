@@ -20,10 +20,10 @@ from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.services.deadline import DEADLINE_FACTOR, RECOVERY_BOUND
-from ...harness.services.nodes import FINAL_WRITER
+from ...harness.services.description.properties import numbers_calls
+from ...harness.services.machines.nodes import FINAL_WRITER
 from ...harness.services.plans.operations import FINAL_ATTEMPTS, SCRIPT_PROBE_KEY
 from ...harness.services.plans.planner import Planner
-from ...harness.services.properties import numbers_calls
 from ...harness.swarm import RECOVERY_NS
 from ...harness.system import System
 from ...harness.timing import plan_delays

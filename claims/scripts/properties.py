@@ -9,7 +9,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from ...harness.campaigns.features import count_uses, select_features
-from ...harness.services.observer import read_results
+from ...harness.services.machines.observer import read_results
 from ...histories.evidence import Evidence
 from ...histories.trace import PROPERTY, Trace
 from ..services.properties import EVIDENCE_RULES

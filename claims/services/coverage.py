@@ -10,7 +10,7 @@ from ...checkers.inference.named_checkers import SET_CHECKERS
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults import PROFILES
 from ...harness.faults.crash_causes import POWER_LOSS
-from ...harness.services.definition import DEFAULT_FAULTS
+from ...harness.services.description.definition import DEFAULT_FAULTS
 from ...harness.services.plans.faults import RESET, has_resets
 from ...histories.coverage import CoverageEntry
 

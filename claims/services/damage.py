@@ -6,7 +6,7 @@ Its history is checked as any other. A damaged node may crash, also on an assert
 from __future__ import annotations
 
 from ...checkers.verdict import Undecided, Verdict, finding_fields
-from ...harness.services.damage import DAMAGED
+from ...harness.services.disks.damage import DAMAGED
 from ...histories.evidence import Evidence
 
 

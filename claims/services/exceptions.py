@@ -7,8 +7,8 @@ from typing import Final
 
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
-from ...harness.services.debugging import format_time
 from ...harness.services.diagnostics import ASSERTION_VANISHED, PRINTED_ASSERTION, UNDECODED, machine_of
+from ...harness.services.processes.debugging import format_time
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence

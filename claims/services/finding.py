@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from types import ModuleType
 
 from ...harness.modules import import_plugin, split_origin
-from ...harness.services.definition import Service
+from ...harness.services.description.definition import Service
 from ...histories.errors import UsageError
 from ...usercode.ownership import display_path
 

@@ -14,10 +14,10 @@ from ...harness.campaigns.features import RuleFeature
 from ...harness.clients.client import with_initial_value
 from ...harness.clients.evidence_rules import Rule, rules_for
 from ...harness.modules import import_plugin, resolve_model, split_origin
-from ...harness.services.definition import DEFAULT_ACTION, Service, cluster_of
+from ...harness.services.description.definition import DEFAULT_ACTION, Service, cluster_of
+from ...harness.services.description.properties import properties_of
 from ...harness.services.plans.faults import fault_kinds
 from ...harness.services.plans.planner import WORKLOAD, Planner
-from ...harness.services.properties import properties_of
 from ...harness.traits import SERVICE_TRAITS, TRAITS_ATTRIBUTE
 from ...harness.transactions import is_about_isolation
 from ...histories.errors import UsageError, no_such

@@ -20,8 +20,7 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fields
 from ...harness.faults import FAULTS
 from ...harness.services.deadline import compute_recovery
-from ...harness.services.debugging import format_time
-from ...harness.services.definition import Service, kills_clients, must_finish
+from ...harness.services.description.definition import Service, kills_clients, must_finish
 from ...harness.services.diagnostics import (
     NO_ANSWER,
     client_state,
@@ -30,7 +29,8 @@ from ...harness.services.diagnostics import (
     is_unanswered,
     machine_of,
 )
-from ...harness.services.startup import NOT_READY
+from ...harness.services.machines.startup import NOT_READY
+from ...harness.services.processes.debugging import format_time
 from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from ...checkers.convergence.final_reads import FinalReads
 from ...checkers.runs.unread import call_of
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
-from ...harness.services.definition import Service
+from ...harness.services.description.definition import Service
 from ...harness.services.diagnostics import RESPONDERS, machine_of
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence

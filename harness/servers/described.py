@@ -18,8 +18,8 @@ from ..commands.placeholders import with_here
 from ..commands.server import Server
 from ..programs.go.build import build_ordinary
 from ..programs.go.package import GoPackage
-from ..services.definition import Service, cluster_of
-from ..services.properties import refuse_properties
+from ..services.description.definition import Service, cluster_of
+from ..services.description.properties import refuse_properties
 
 
 def load_described(source: str) -> tuple[Service, ClusterDescription]:

@@ -31,7 +31,7 @@ from ..commands.server import REFUSED
 from ..consent import CLUSTER_FILE
 from ..plan import read_plan
 from ..platform_support import Feature, require_platform
-from ..services.definition import definite_errors
+from ..services.description.definition import definite_errors
 from ..world import ReplayOptions, Requirements, SavedRun, World
 from .described import cluster_arguments, load_described, unchecked_entries
 from .plans import SYSTEM, settings_of

@@ -13,7 +13,7 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...harness.services.observer import PropertyResult
+from ...harness.services.machines.observer import PropertyResult
 from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.event import RETRIES, Kind
 from ...histories.steps import StepRecord

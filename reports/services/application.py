@@ -13,12 +13,12 @@ from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from ...harness.services.debugging import format_time
 from ...harness.services.exchanges import postgres, resp
 from ...harness.services.exchanges.causes import link_causes
 from ...harness.services.exchanges.naming import name_exchanges
 from ...harness.services.exchanges.pairing import LATE_NS, SQLITE, Exchange, read_exchanges
 from ...harness.services.exchanges.transfers import Transfer
+from ...harness.services.processes.debugging import format_time
 from ...harness.services.sites import Site, read_sites
 from ...histories.trace import PROPERTY, Trace
 from ..text import truncate

@@ -6,7 +6,7 @@ from typing import Any, Final, Literal
 
 import msgspec
 
-from ...harness.services.debugging import format_time
+from ...harness.services.processes.debugging import format_time
 from ...harness.services.source_lines import SourceLine
 
 JSON_FIELDS: Final = {"time_ns", "kind", "text", "machine", "to", "connection", "arrived_ns", "losses", "is_marked"}

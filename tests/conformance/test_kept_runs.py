@@ -15,7 +15,7 @@ from upheld.claims.groups import run_groups
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.kept_runs import CheckedClaim, encode_checked_run
 from upheld.harness.campaigns.options import Options
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 from upheld.harness.swarm import generate_plan
 
 ROOT = Path(__file__).resolve().parents[2]

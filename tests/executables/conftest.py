@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld.harness.services import stub
+from upheld.harness.services.description import stub
 
 sys.path.append(str(Path(__file__).parent))
 

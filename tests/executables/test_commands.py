@@ -18,7 +18,7 @@ from upheld.harness.campaigns.executors import MEMORY_MAX, Job
 from upheld.harness.campaigns.executors.remote import Host, Session, loads, pack
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Interpreter, Phases
-from upheld.harness.services import stub
+from upheld.harness.services.description import stub
 from upheld.histories.errors import NondeterministicRun, UsageError
 
 NOBODY = 65534

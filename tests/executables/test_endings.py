@@ -15,11 +15,12 @@ from upheld import Fault, SimulatedCluster
 from upheld.claims.services.exceptions import find_violation, survived_assertions
 from upheld.claims.services.recovery import find_crash_loop
 from upheld.harness.plan import Occurrence, Phases
-from upheld.harness.services import stub, watchdog
+from upheld.harness.services.description import stub
 from upheld.harness.services.diagnostics import describe_waiting
-from upheld.harness.services.executable_process import ExecutableProcess
-from upheld.harness.services.processes import MachineProcess
-from upheld.harness.services.startup import CommandClient
+from upheld.harness.services.machines.startup import CommandClient
+from upheld.harness.services.processes import watchdog
+from upheld.harness.services.processes.executable_process import ExecutableProcess
+from upheld.harness.services.processes.handles import MachineProcess
 from upheld.histories.errors import UsageError
 from upheld.histories.node_error import VANISHED
 from upheld.histories.trace import INTERRUPTED

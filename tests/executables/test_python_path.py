@@ -6,8 +6,8 @@ import pytest
 
 from upheld import Plan, Service
 from upheld.harness.commands.description import CommandLine
-from upheld.harness.services.executable_process import executable_command
-from upheld.harness.services.executables import Executables
+from upheld.harness.services.description.executables import Executables
+from upheld.harness.services.processes.executable_process import executable_command
 from upheld.usercode.search_path import search_path_variables, user_search_path
 
 pytestmark = [pytest.mark.linux("simulates executables"), pytest.mark.slow]

@@ -10,7 +10,7 @@ import psutil
 import pytest
 
 from upheld import SimulatedCluster
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 
 pytestmark = [pytest.mark.slow, pytest.mark.linux("runs simulated services")]
 

@@ -14,7 +14,7 @@ from upheld import NodeRaised, OutcomeUnknown, SimulatedCluster, UsageError
 from upheld.claims.scripts import saving
 from upheld.claims.scripts.tracking import track
 from upheld.harness.services import channel
-from upheld.harness.services.host import close_servers, sharing_servers
+from upheld.harness.services.machines.host import close_servers, sharing_servers
 from upheld.testing import ClusterMachine, any_node
 
 SERVICES = Path(__file__).with_name("script_services.py")

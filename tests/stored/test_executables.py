@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from replays import list_runs, replay
 
-from upheld.harness.services import stub
+from upheld.harness.services.description import stub
 
 pytestmark = [
     pytest.mark.slow,

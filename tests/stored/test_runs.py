@@ -18,7 +18,7 @@ from upheld.claims.nearby import is_still_generated
 from upheld.claims.worlds import open_plan_registry
 from upheld.harness.plan import parse_plan, read_plan, write_plan
 from upheld.harness.programs.preload_time import library
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 from upheld.harness.services.plans import measurement
 from upheld.harness.world import PLAN_FILES, ReplayOptions, SavedRun
 from upheld.testing.regression import Operation, check_program

@@ -22,7 +22,7 @@ from typing import Final
 
 from ...plan import Fault, Occurrence
 from ...styles import count_classic_seeds
-from ..transport import RETRANSMIT_MIN_NS
+from ..machines.transport import RETRANSMIT_MIN_NS
 from .turns import FAILOVER_PERCENT, Turns
 
 LONG_SLEEP_PERCENT: Final = (300, 400)

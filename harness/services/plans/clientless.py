@@ -12,7 +12,7 @@ from ...plan import Delay, Phases
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run
 from ..diagnostics import UNREADY
-from ..start_watch import watching_start
+from ..processes.start_watch import watching_start
 from .polling import run_until
 from .probing import ALL_DOWN_WAIT_NS, STARTUP_WAITS_NS, Probe, ServiceTiming
 from .start_failures import have_others_tried

@@ -34,11 +34,11 @@ from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run, run_plan
 from ...system import System
 from ..diagnostics import describe_errors, describe_missing_call, describe_unreachable, describe_waiting, is_unanswered
-from ..host import ServiceHost
 from ..localhost import LISTENED
-from ..output import format_failure, quote_first_process
-from ..start_watch import report_wait, watching_start
-from ..transport import splits_writes
+from ..machines.host import ServiceHost
+from ..machines.transport import splits_writes
+from ..processes.output import format_failure, quote_first_process
+from ..processes.start_watch import report_wait, watching_start
 from .polling import PolledRun, ending_at, run_until
 from .samples import with_numbered_arguments, with_unique_values
 from .start_failures import find_down, find_isolated_down, find_stuck, find_unready, have_others_tried, latest_time_ns

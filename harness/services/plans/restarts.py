@@ -12,7 +12,7 @@ from ...faults.nodes import RESTART
 from ...plan import Fault, Plan
 from ...randomness import SeededRng, stream
 from ..deadline import GRACE
-from ..definition import Service
+from ..description.definition import Service
 from .faults import fault_kinds, list_named
 from .rot import with_idle_time
 

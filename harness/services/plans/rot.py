@@ -10,7 +10,7 @@ from ....impl.node import SECOND
 from ...faults.generator import STOPPING
 from ...plan import Fault, Phases, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service, crashable_among, minority_size
+from ..description.definition import Service, crashable_among, minority_size
 from .faults import ROT, down_max
 
 IDLE_NS: Final = 150 * SECOND

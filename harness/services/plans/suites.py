@@ -17,7 +17,7 @@ from ...randomness import SeededRng
 from ...styles.calibration import Calibration
 from ...system import Stage, Variant
 from ...timing import PlanningWorkload
-from ..definition import Service
+from ..description.definition import Service
 from .faults import fault_settings
 from .measurement import Measurer
 from .planner import Planner

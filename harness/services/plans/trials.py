@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from ...faults.steps import REPLY_HELD, REPLY_LOST, STEP
 from ...plan import Fault, Occurrence, Phases, Plan, PlannedOperation
-from ..definition import Service, role_of, targets_among
+from ..description.definition import Service, role_of, targets_among
 from .faults import fault_kinds, list_step_faults
 from .probing import ServiceTiming
 from .steps import Step, StepList, with_own_key

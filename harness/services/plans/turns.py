@@ -27,7 +27,7 @@ from msgspec.structs import replace
 
 from ...plan import Delay, Fault, Link, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service, crashable_among, minority_size, targets_among, without_jobs
+from ..description.definition import Service, crashable_among, minority_size, targets_among, without_jobs
 from .faults import fault_settings
 from .probing import ServiceTiming
 

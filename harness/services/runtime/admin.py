@@ -1,4 +1,4 @@
-"""The main thread of the machine that calls `setup`, `ready` and `leader`; see `services.admin`."""
+"""The main thread of the machine that calls `setup`, `ready` and `leader`; see `machines.admin`."""
 
 from __future__ import annotations
 

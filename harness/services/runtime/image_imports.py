@@ -13,7 +13,7 @@ from functools import partial
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from typing import Any
 
-from ..tree import replace_folder
+from ..disks.tree import replace_folder
 from . import originals
 from .patching import patch
 from .paths import IMAGE_PLACES, find_image_path, is_own, resolve

@@ -18,10 +18,10 @@ from typing import Final, NoReturn
 from ...commands.console_scripts import is_console_script
 from ...commands.description import write_texts
 from ...commands.placeholders import with_absolute_paths
-from ..definition import Service
-from ..layout import Launch, PythonProgram
+from ..description.definition import Service
+from ..description.layout import Launch, PythonProgram
+from ..disks.tree import HOME
 from ..machine import ADMIN
-from ..tree import HOME
 from . import image_imports
 from .errors import describe
 from .link import LINK

@@ -15,7 +15,7 @@ from types import ModuleType
 from typing import NoReturn
 
 from ...commands.console_scripts import is_console_script
-from ..layout import PythonProgram
+from ..description.layout import PythonProgram
 from .errors import crash, report
 from .link import LINK
 from .paths import IMAGE_PLACES, resolve

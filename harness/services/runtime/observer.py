@@ -1,4 +1,4 @@
-"""The main thread of the machine that calls `always` and `eventually`; see `services.observer`."""
+"""The main thread of the machine that calls `always` and `eventually`; see `machines.observer`."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from typing import Any, NoReturn
 from ....histories.node_error import NodeError
 from ....usercode.blame import is_pytest_failure
 from ...commands.server import Server
+from ..description.properties import UserProperty
 from ..observed import ObservedRun, PrintedLine, RecordedCall, RecordedRequest
-from ..properties import UserProperty
 from .assertions import pop_ignored_errors
 from .checks import CheckTracer, explain_assertion
 from .cited_lines import CitingSearch

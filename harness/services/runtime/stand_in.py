@@ -15,7 +15,7 @@ from typing import Any, Final, NamedTuple
 
 from ...commands.addresses import ALL_PORTS
 from ...commands.description import ClusterDescription
-from ..layout import Layout
+from ..description.layout import Layout
 from ..machine import Machine
 from ..observed import Request
 from .errors import describe, report_assertion, scrub

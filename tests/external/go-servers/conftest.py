@@ -28,7 +28,7 @@ def prebuilt(scripted):
 @pytest.fixture(params=["PYTHON", "GO", "GO_EXECUTABLE"])
 def run_in_each_runtime(scripted, request):
     """Return `scripted.run` for one runtime, with the machines of generated plans."""
-    from upheld.harness.services.stub import STUB
+    from upheld.harness.services.description.stub import STUB
 
     if request.param == "GO_EXECUTABLE":
         if not STUB.exists():

@@ -16,9 +16,9 @@ from pathlib import Path
 
 from upheld import Budget, Plan, System, Variant, run_plan
 from upheld.harness.plan import Phases, PlannedOperation
-from upheld.harness.services.host import ServiceHost
+from upheld.harness.services.machines.host import ServiceHost
+from upheld.harness.services.machines.programs import Programs
 from upheld.harness.services.plans.planner import RESTART_DELAYS_NS
-from upheld.harness.services.programs import Programs
 from upheld.usercode.loading import load_object
 
 SECOND = 10**9

@@ -7,7 +7,7 @@ import sys
 import pytest
 from step_scripts import SOURCES, assert_observed, encode
 
-from upheld.harness.services.stub import STUB
+from upheld.harness.services.description.stub import STUB
 
 pytestmark = pytest.mark.linux("compares simulated services with Linux")
 

@@ -7,8 +7,8 @@ from upheld import UsageError
 from upheld.claims.services.exceptions import find_violation
 from upheld.claims.services.recovery import find_crash_loop
 from upheld.harness.plan import Phases
-from upheld.harness.services import watchdog
 from upheld.harness.services.diagnostics import WAITING, describe_waiting
+from upheld.harness.services.processes import watchdog
 
 pytestmark = pytest.mark.linux("runs simulated services")
 

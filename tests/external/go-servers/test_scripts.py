@@ -7,7 +7,7 @@ import psutil
 import pytest
 
 from upheld import SimulatedCluster
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples" / "go_servers"
 

@@ -13,7 +13,7 @@ from upheld import Plan, UsageError, run_plan
 from upheld.claims.registry import open_registry
 from upheld.harness.plan import Fault, Interpreter, Phases, PlannedOperation, write_plan
 from upheld.harness.services.diagnostics import WAITING
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 
 CASE = Path(__file__).parent / "cases/postgres_drivers.py"
 SECOND = 10**9

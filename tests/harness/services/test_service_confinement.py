@@ -16,7 +16,7 @@ from service_runs import results
 from upheld import UsageError
 from upheld.claims.services.checker import _caveats
 from upheld.harness.plan import PlannedOperation
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 
 pytestmark = pytest.mark.linux("runs simulated services")
 

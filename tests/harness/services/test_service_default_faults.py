@@ -8,8 +8,8 @@ import pytest
 from upheld import Budget, Plan, Service, UsageError
 from upheld.claims.conformance.services import _budget
 from upheld.claims.services.hints import SPLIT_HINT, hints_for
+from upheld.harness.services.machines.transport import splits_writes
 from upheld.harness.services.plans.faults import fault_settings, list_named
-from upheld.harness.services.transport import splits_writes
 from upheld.services import DEFAULT_FAULTS
 
 pytestmark = pytest.mark.linux("runs simulated services")

@@ -19,9 +19,9 @@ from service_runs import results
 
 from upheld import UsageError
 from upheld.harness.plan import PlannedOperation
-from upheld.harness.services import watchdog
-from upheld.harness.services.host import close_servers
-from upheld.harness.services.processes import ForkServer
+from upheld.harness.services.machines.host import close_servers
+from upheld.harness.services.processes import watchdog
+from upheld.harness.services.processes.handles import ForkServer
 
 HERE = Path(__file__).parent
 

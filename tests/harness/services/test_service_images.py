@@ -12,11 +12,11 @@ from upheld.harness.campaigns.source import load_user_code
 from upheld.harness.commands.containers import Container, Mount
 from upheld.harness.plan import Phases, PlannedOperation
 from upheld.harness.randomness import SeededRng
-from upheld.harness.services import stub
+from upheld.harness.services.description import stub
+from upheld.harness.services.description.image import Image
 from upheld.harness.services.diagnostics import describe_reimported
-from upheld.harness.services.folders import Folder
-from upheld.harness.services.image import Image
-from upheld.harness.services.programs import list_rewritten_paths
+from upheld.harness.services.disks.folders import Folder
+from upheld.harness.services.machines.programs import list_rewritten_paths
 from upheld.histories.trace import OUTPUT
 from upheld.usercode.loading import load_object
 

@@ -9,7 +9,7 @@ from upheld import Plan, Service, SimulatedCluster, UsageError, run_plan
 from upheld.claims.registry import load
 from upheld.harness.commands.node_names import ByNode
 from upheld.harness.plan import Phases
-from upheld.harness.services.layout import Layout
+from upheld.harness.services.description.layout import Layout
 
 pytestmark = pytest.mark.linux("runs simulated services")
 

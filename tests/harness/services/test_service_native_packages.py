@@ -10,7 +10,7 @@ import service_runs
 
 from upheld import UsageError
 from upheld.harness.plan import PlannedOperation
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 
 pytestmark = [pytest.mark.long, pytest.mark.linux("runs simulated services")]
 

@@ -7,7 +7,7 @@ import service_runs
 from service_runs import results
 
 from upheld import UsageError
-from upheld.harness.services.host import close_servers
+from upheld.harness.services.machines.host import close_servers
 
 pytestmark = [
     pytest.mark.slow,

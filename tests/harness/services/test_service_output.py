@@ -5,8 +5,8 @@ from functools import partial
 import pytest
 import service_runs
 
-from upheld.harness.services.host import close_servers
-from upheld.harness.services.output import LINE_MAX, LINES_MAX
+from upheld.harness.services.machines.host import close_servers
+from upheld.harness.services.processes.output import LINE_MAX, LINES_MAX
 from upheld.histories.trace import OUTPUT
 
 pytestmark = pytest.mark.linux("runs simulated services")

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from upheld.harness.plan import read_plan
-from upheld.harness.services.transport import splits_writes
+from upheld.harness.services.machines.transport import splits_writes
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 

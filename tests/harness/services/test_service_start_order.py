@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 
 from upheld import SimulatedCluster, UsageError
-from upheld.harness.services import stub
+from upheld.harness.services.description import stub
 from upheld.harness.simulator.run import Simulator
 from upheld.impl.node import SECOND
 

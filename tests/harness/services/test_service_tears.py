@@ -7,8 +7,8 @@ from typing import NamedTuple
 import pytest
 
 from upheld.harness.randomness import SeededRng, stream
-from upheld.harness.services import tears
-from upheld.harness.services.contents import Contents
+from upheld.harness.services.disks import tears
+from upheld.harness.services.disks.contents import Contents
 
 PAGE, SECTOR, PAGES = 4, 2, 3
 

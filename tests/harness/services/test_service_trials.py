@@ -17,7 +17,7 @@ from upheld.claims.services.loading import _build
 from upheld.harness.campaigns.features import count_uses
 from upheld.harness.plan import Interpreter, Occurrence, PlannedOperation, read_plan
 from upheld.harness.services.exchanges.naming import StepName
-from upheld.harness.services.host import sharing_servers
+from upheld.harness.services.machines.host import sharing_servers
 from upheld.harness.services.plans import steps
 from upheld.harness.services.plans.measurement import Measurer
 from upheld.harness.services.plans.planner import Planner

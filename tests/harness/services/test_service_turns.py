@@ -8,12 +8,12 @@ import pytest
 from upheld import GetsAndPuts, Service
 from upheld.claims.services.loading import _build
 from upheld.harness.plan import Interpreter, PlannedOperation, parse_plan, write_plan
+from upheld.harness.services.machines.transport import RETRANSMIT_MIN_NS
 from upheld.harness.services.plans.measurement import Measurer
 from upheld.harness.services.plans.operations import postpone_to_requests
 from upheld.harness.services.plans.planner import Planner
 from upheld.harness.services.plans.probing import ServiceTiming
 from upheld.harness.services.plans.turns import Request
-from upheld.harness.services.transport import RETRANSMIT_MIN_NS
 from upheld.harness.simulator.checks import check_plan
 from upheld.harness.styles import draw_plan
 from upheld.harness.styles.calibration import Calibration

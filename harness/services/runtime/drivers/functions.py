@@ -13,7 +13,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
-from ...tree import HOME
+from ...disks.tree import HOME
 from ..errors import OR_AS_EXECUTABLE, refuse, refusing
 from ..link import LINK
 from ..linux.system import USER_ID

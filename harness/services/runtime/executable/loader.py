@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PAGESIZE
 from typing import Final, NamedTuple
 
-from ...program_files import PROGRAM_HEADER, ElfFile, Segment
+from ...description.program_files import PROGRAM_HEADER, ElfFile, Segment
 from .. import originals
 from ..link import LINK
 from ..linux.memory_files import create_memory_file

@@ -16,7 +16,7 @@ from signal import SIG_IGN
 from stat import S_ISLNK, S_ISREG, S_IXUSR
 from typing import Final
 
-from ...program_files import HEADER_BYTES, SCRIPTS_MAX, ElfFile, parse_shebang
+from ...description.program_files import HEADER_BYTES, SCRIPTS_MAX, ElfFile, parse_shebang
 from .. import originals
 from ..link import LINK
 from ..linux.aio import CONTEXTS

@@ -6,7 +6,7 @@ import os
 from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE, EXDEV
 from typing import Final
 
-from ...fixed_layout import EXECUTABLE as GO_EXECUTABLE
+from ...description.fixed_layout import EXECUTABLE as GO_EXECUTABLE
 from ..files import file_status_at
 from ..network.descriptors import os_error
 from ..paths import is_shared_memory, path_of
