@@ -1,7 +1,7 @@
 """Decides whether a mount is a part of the project, which nodes only read, or a volume of one node.
 
 Machines share no files. A volume that another service sees is therefore refused at once. A part of the project is often
-only source code, so a change to it is refused when a node makes one (`runtime.paths`).
+only source code, so a change to it is refused when a node makes one (`runtime.core.paths`).
 """
 
 from __future__ import annotations

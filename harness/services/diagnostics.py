@@ -50,7 +50,7 @@ PRINTED_ASSERTION: Final = "assertion"
 """The type of the error for a failed assertion that an executable has printed."""
 
 UNCONFINED: Final = "unconfined"
-"""The kernel could not keep the C code of a Python machine within its folders; see `runtime.landlock`."""
+"""The kernel could not keep the C code of a Python machine within its folders; see `runtime.guards.landlock`."""
 
 OPENED_DATABASE: Final = "opened-database"
 """A machine of the Python runtime opened an SQLite file for writing. No crash falls between SQLite's changes to it."""

@@ -64,7 +64,7 @@ from ..processes.handles import ForkServer, MachineProcess
 from ..processes.output import OutputRecorder
 from ..processes.start_watch import START_WATCH
 from ..processes.watchdog import explain_exit, running_lines
-from ..runtime.link import Boot
+from ..runtime.core.link import Boot
 from ..segments import Segment
 from ..sites import SiteRecorder
 from .orphans import OrphanedSockets

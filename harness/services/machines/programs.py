@@ -26,7 +26,7 @@ from ..description.program_inputs import list_named_files, record_inputs, record
 from ..processes.executable_process import ExecutableProcess, executable_command
 from ..processes.go_process import GoMachineProcess, go_command
 from ..processes.handles import MachineProcess
-from ..runtime.link import Boot
+from ..runtime.core.link import Boot
 from ..versions import BESIDE_DESCRIPTION
 from .startup import CommandNode, CommandRun, NodeRecord, Runtime
 

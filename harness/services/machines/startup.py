@@ -32,7 +32,7 @@ from ..localhost import LISTENED
 from ..observed import PrintedLine
 from ..processes.handles import MachineProcess
 from ..processes.output import format_failure, quote_lines
-from ..runtime.link import Boot
+from ..runtime.core.link import Boot
 from ..segments import Segment
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 

@@ -7,7 +7,7 @@ from typing import Final
 from ....impl.node import SECOND
 from ...plan import Plan
 from ...randomness import SeededRng, stream
-from ..runtime.link import UPTIME_MIN_NS
+from ..runtime.core.link import UPTIME_MIN_NS
 
 REBOOTED_UPTIME_MAX_NS: Final = 2 * UPTIME_MIN_NS
 FIRST_UPTIME_MAX_NS: Final = 24 * 3600 * SECOND

@@ -1,4 +1,4 @@
-"""The simulator's side of the debugger: tells the machines of a replay when to stop (see `runtime.debugger`)."""
+"""The simulator's side of the debugger: tells the machines of a replay when to stop (see `runtime.tracing.debugger`)."""
 
 from __future__ import annotations
 

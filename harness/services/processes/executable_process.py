@@ -17,7 +17,7 @@ from ..description import stub
 from ..description.executables import Executable
 from ..description.fixed_layout import HERE, fixed_folder, without_fixed_parents
 from ..description.image import Image
-from ..runtime.link import Boot
+from ..runtime.core.link import Boot
 from .handles import ENVIRONMENT, ForkServer
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 

@@ -11,7 +11,7 @@ from ...plan import Plan
 from ...programs.go.servers import ServerBuild
 from ...programs.go.virtual_time import ENVIRONMENT
 from ..description.fixed_layout import EXECUTABLE, fixed_folder
-from ..runtime.link import Boot
+from ..runtime.core.link import Boot
 from .handles import ForkServer
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 

@@ -27,8 +27,8 @@ from ...simulator.clock import EPOCH_NS
 from ...temporary_space import require_temporary_space
 from .. import channel
 from ..disks.folders import memory_folder
-from ..runtime.fatal import REFUSED
-from ..runtime.link import INTERNAL_ERROR, Boot
+from ..runtime.core.fatal import REFUSED
+from ..runtime.core.link import INTERNAL_ERROR, Boot
 from ..versions import stamp_of
 from .watchdog import explain_exit, watch
 

@@ -18,7 +18,7 @@ from ....impl.node import SECOND
 from ...simulator.kernel import Kernel
 from ..machine import OUTPUT_SUFFIX
 from ..observed import PrintedLine
-from ..runtime.errors import scrub
+from ..runtime.core.errors import scrub
 from .start_watch import StartWatch
 
 LINE_MAX: Final = 1_000

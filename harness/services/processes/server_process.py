@@ -23,7 +23,7 @@ from ...commands.description import ClusterDescription, CommandLine
 from ...commands.placeholders import with_absolute_paths
 from ..description.fixed_layout import HERE, with_fixed_parents
 from ..disks.tree import HOME, TEMPORARY
-from ..runtime.link import Boot
+from ..runtime.core.link import Boot
 from .handles import ForkServer, MachineProcess
 from .watchdog import wait_for_reply
 

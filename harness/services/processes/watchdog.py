@@ -1,4 +1,4 @@
-"""Detects a process that is stuck, and explains one that ended, from the reports of `runtime.fatal`."""
+"""Detects a process that is stuck, and explains one that ended, from the reports of `runtime.core.fatal`."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Final
 
 from ....platforms.watchdog import HangTimer
-from ..runtime.errors import locate
-from ..runtime.fatal import DUMP_SIGNAL
-from ..runtime.imports import is_library_file
+from ..runtime.core.errors import locate
+from ..runtime.core.fatal import DUMP_SIGNAL
+from ..runtime.core.imports import is_library_file
 
 PATIENCE_S: Final = 20
 """How long a process may compute, or block in a real call, without waiting in the simulation."""
@@ -24,7 +24,7 @@ SAMPLE_S: Final = 0.2
 DUMP_SAMPLES_MAX: Final = 25
 FRAME: Final = re.compile(r'^  File "(.*)", line (\d+|\?+) in (.*)$', re.MULTILINE)
 PARKED: Final = frozenset({"_suspend", "_run_in_real_thread"})
-"""The functions of `runtime.scheduler` in which a thread waits while another one runs."""
+"""The functions of `runtime.core.scheduler` in which a thread waits while another one runs."""
 
 OWN_SIGNALS: Final = frozenset({"SIGSEGV", "SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGTRAP"})
 """The signals that a program brings on itself."""

@@ -18,8 +18,8 @@ from ...commands.description import ClusterDescription
 from ..description.layout import Layout
 from ..machine import Machine
 from ..observed import Request
-from .errors import describe, report_assertion, scrub
-from .link import LINK
+from .core.errors import describe, report_assertion, scrub
+from .core.link import LINK
 from .network.declared import NAMES
 from .network.names import hosts
 

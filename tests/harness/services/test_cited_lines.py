@@ -18,9 +18,9 @@ BOTH = [(2.0, "n1", "job 100 done"), (2.001, "n1", "job 100 done")]
 @pytest.fixture
 def cite(monkeypatch):
     """Return a function that calls a property on 301 lines as the observer does, and returns the lines that it cites."""
-    from upheld.harness.services.runtime.checks import CheckTracer
-    from upheld.harness.services.runtime.cited_lines import CitingSearch
-    from upheld.harness.services.runtime.link import LINK
+    from upheld.harness.services.runtime.core.link import LINK
+    from upheld.harness.services.runtime.tracing.checks import CheckTracer
+    from upheld.harness.services.runtime.tracing.cited_lines import CitingSearch
 
     monkeypatch.setattr(LINK, "is_traced", True)
     monkeypatch.setattr(LINK, "effects", [])

@@ -14,12 +14,12 @@ from pathlib import Path
 from typing import Any, Final
 
 from ...disks.tree import HOME
-from ..errors import OR_AS_EXECUTABLE, refuse, refusing
-from ..link import LINK
+from ..core.errors import OR_AS_EXECUTABLE, refuse, refusing
+from ..core.link import LINK
+from ..core.scheduler import SCHEDULER, step, wait
+from ..guards.refusals import NETWORK_ADVICE
 from ..linux.system import USER_ID
 from ..linux.waits import MICROSECOND_NS, SECOND_NS
-from ..refusals import NETWORK_ADVICE
-from ..scheduler import SCHEDULER, step, wait
 from .callbacks import LIBC, address_of, make_callback
 from .shared_objects import find_library, list_imports, redirect
 

@@ -12,10 +12,13 @@ from errno import EDEADLK, EINTR
 from fcntl import F_DUPFD, F_DUPFD_CLOEXEC
 from typing import Final
 
-from .. import seccomp
-from ..errors import refuse
-from ..fatal import refuse_from_any_thread
-from ..imports import note_machine_dependence
+from ..core.errors import refuse
+from ..core.fatal import refuse_from_any_thread
+from ..core.imports import note_machine_dependence
+from ..core.paths import real_open
+from ..core.scheduler import SCHEDULER, step, wait
+from ..guards import seccomp
+from ..guards.refusals import NETWORK_ADVICE, THREAD_SOCKET
 from ..linux import controls, messages, socket_options  # noqa: F401  # they register their system calls
 from ..linux.descriptors import CLOSE_ON_EXEC, DESCRIPTORS_MAX, TABLE
 from ..linux.dispatch import EXECUTABLE, decode, perform
@@ -25,9 +28,6 @@ from ..linux.sockets import lookup_socket
 from ..linux.table import NAMES, NUMBERS
 from ..linux.waits import CLOCK, MILLISECOND_NS, NEVER, SECOND_NS, Wait
 from ..network.descriptors import DESCRIPTOR_MIN, FILES
-from ..paths import real_open
-from ..refusals import NETWORK_ADVICE, THREAD_SOCKET
-from ..scheduler import SCHEDULER, step, wait
 from .callbacks import make_callback
 from .functions import check_caller
 

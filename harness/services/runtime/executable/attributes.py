@@ -6,11 +6,11 @@ import os
 from errno import EINVAL, EPERM, ESRCH
 from typing import Final
 
+from ..guards.seccomp import PR_SET_NO_NEW_PRIVS, PR_SET_PDEATHSIG
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS
 from ..linux.system import PROCESSORS
 from ..network.descriptors import os_error
-from ..seccomp import PR_SET_NO_NEW_PRIVS, PR_SET_PDEATHSIG
 from .frames import WORD
 from .signals import SIGNAL_MAX
 from .tasks import INIT_ID, TASKS

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 from zlib import crc32
 
-from ..link import LINK
+from ..core.link import LINK
 from ..linux.process import MESSAGE_HEADER, PROCESS
 from ..linux.waits import CLOCK
 from .frames import KEEP

@@ -10,10 +10,10 @@ import struct
 from _socket import CMSG_SPACE
 from typing import Final
 
-from ..link import LINK
+from ..core.link import LINK
+from ..core.originals import read, socket, write
 from ..linux.process import PROCESS, REPLIES, REQUEST, RETURN, Connection, ServerEnded
 from ..linux.waits import CLOCK
-from ..originals import read, socket, write
 
 # The requests other than system calls, and the replies that `linux.process` does not have.
 BOOT: Final = 1 << 32

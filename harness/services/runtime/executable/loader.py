@@ -9,13 +9,13 @@ from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PAGESIZE
 from typing import Final, NamedTuple
 
 from ...description.program_files import PROGRAM_HEADER, ElfFile, Segment
-from .. import originals
-from ..link import LINK
+from ..core import originals
+from ..core.link import LINK
+from ..core.paths import path_of
 from ..linux.memory_files import create_memory_file
 from ..linux.memory_maps import MAP_FIXED, place
 from ..linux.process import PROCESS, Program
 from ..linux.system import STACK_BYTES, USER_ID
-from ..paths import path_of
 from .clocks import TICKS_PER_SECOND
 from .frames import REGISTERS, RSP, STUB, WORD
 from .vdso import VDSO_ADDRESS

@@ -17,8 +17,9 @@ from stat import S_ISLNK, S_ISREG, S_IXUSR
 from typing import Final
 
 from ...description.program_files import HEADER_BYTES, SCRIPTS_MAX, ElfFile, parse_shebang
-from .. import originals
-from ..link import LINK
+from ..core import originals
+from ..core.link import LINK
+from ..core.paths import path_of, real_open, resolve
 from ..linux.aio import CONTEXTS
 from ..linux.descriptors import CLOSE_ON_EXEC, TABLE, close, lookup
 from ..linux.dispatch import EXECUTABLE, check_flags, system_call
@@ -39,7 +40,6 @@ from ..linux.paths import (
 from ..linux.process import PATH_MAX, PROCESS
 from ..linux.system import STACK_BYTES
 from ..network.descriptors import os_error
-from ..paths import path_of, real_open, resolve
 from .clocks import delete_timers
 from .failures import FAILURES
 from .frames import KEEP, STUB, WORD

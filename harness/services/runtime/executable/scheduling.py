@@ -10,12 +10,12 @@ from __future__ import annotations
 from random import Random
 from typing import Final, NoReturn
 
-from ..link import LINK
+from ..core.link import LINK
+from ..core.scheduler import BUSY_STEPS, PERIOD_NS, SPIN_ROUNDS, SPIN_STEPS, STEP_NS
 from ..linux.aio import complete_synced_requests
 from ..linux.dispatch import EXECUTABLE, system_call
 from ..linux.process import Blocked
 from ..linux.waits import CLOCK, NEVER, TIMERS, Wait, never_ready
-from ..scheduler import BUSY_STEPS, PERIOD_NS, SPIN_ROUNDS, SPIN_STEPS, STEP_NS
 from .delivery import is_interrupted
 from .signals import BLOCKABLE
 from .tasks import TASKS, Thread

@@ -8,7 +8,7 @@ from itertools import count
 from signal import SIG_DFL
 from typing import Final, NamedTuple
 
-from ..link import LINK
+from ..core.link import LINK
 from ..linux.descriptors import OpenFile
 from ..linux.process import PROCESS, Blocked, Connection
 from ..linux.resources import Resources

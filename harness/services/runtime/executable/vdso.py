@@ -12,7 +12,7 @@ from mmap import MAP_PRIVATE, PAGESIZE, PROT_EXEC, PROT_READ
 from typing import Final
 
 from ...description.program_files import ET_DYN, PROGRAM_HEADER, PT_LOAD
-from .. import originals
+from ..core import originals
 from ..linux.memory_files import create_memory_file
 from ..linux.memory_maps import END_ADDRESS, MAP_FIXED
 from ..linux.process import PROCESS

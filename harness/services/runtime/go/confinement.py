@@ -11,8 +11,8 @@ import struct
 from signal import SIGKILL
 from typing import Final
 
-from .. import seccomp
-from ..link import LINK
+from ..core.link import LINK
+from ..guards import seccomp
 from ..linux.process import PROCESS
 from ..linux.system import IS_X86
 

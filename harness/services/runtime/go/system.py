@@ -6,8 +6,8 @@ import os
 from errno import ESRCH
 from signal import SIG_DFL, SIGTERM
 
-from ..errors import refuse
-from ..link import LINK
+from ..core.errors import refuse
+from ..core.link import LINK
 from ..linux.dispatch import GO, refuse_feature, system_call
 from ..linux.ending import name_signal
 from ..linux.process import PROCESS

@@ -20,8 +20,8 @@ import grpc
 from grpc import _channel, _server
 from grpc._cython import cygrpc
 
-from ..errors import refusing
-from ..patching import patch
+from ..core.errors import refusing
+from ..core.patching import patch
 from .aio_channel import AioChannel
 from .aio_server import AioServer
 from .options import ADVICE

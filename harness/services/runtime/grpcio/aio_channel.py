@@ -10,7 +10,7 @@ from typing import Any, Final, Self
 from grpc import ChannelConnectivity, StatusCode, _common, aio
 from grpc._cython import cygrpc
 
-from ..scheduler import step
+from ..core.scheduler import step
 from .io_thread import post, post_to
 from .messages import record_message
 from .stubs import Channel, Method

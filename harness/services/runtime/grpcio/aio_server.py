@@ -12,7 +12,7 @@ from typing import Any, NoReturn, Self
 
 from grpc import StatusCode, _common, aio
 
-from ..errors import refusing
+from ..core.errors import refusing
 from .io_thread import post, post_to
 from .messages import record_message
 from .options import ADVICE

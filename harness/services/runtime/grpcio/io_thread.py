@@ -16,8 +16,8 @@ from contextlib import ExitStack
 from functools import cache, partial
 from typing import Any, Final
 
-from ..link import LINK
-from ..scheduler import SCHEDULER, wait
+from ..core.link import LINK
+from ..core.scheduler import SCHEDULER, wait
 
 REPLACED: Final = "gRPC's transport was replaced by a simulated one; `upheld live` runs the real one"
 

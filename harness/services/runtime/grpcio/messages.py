@@ -6,7 +6,7 @@ import sys
 from typing import Final, Literal
 from zlib import crc32
 
-from ..link import LINK
+from ..core.link import LINK
 
 TEXT_MAX: Final = 1_000
 

@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from math import ceil
 from typing import Any, Final
 
-from ..errors import OR_AS_EXECUTABLE, refuse
-from ..link import LINK
+from ..core.errors import OR_AS_EXECUTABLE, refuse
+from ..core.link import LINK
 
 ADVICE: Final = (
     "the simulator has only plain unary gRPC calls, so test real processes with `upheld live`" + OR_AS_EXECUTABLE

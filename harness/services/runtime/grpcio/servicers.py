@@ -10,7 +10,7 @@ from typing import Any, Final
 import grpc
 from grpc import StatusCode, _common, _server
 
-from ..errors import refuse, refusing
+from ..core.errors import refuse, refusing
 from .io_thread import post, run_callback
 from .options import ADVICE, read_options, resolve, split_address
 from .server import Server, ServerCall

@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 import grpc
 
-from ..errors import refuse, refusing
+from ..core.errors import refuse, refusing
 from .client import Client
 from .io_thread import post
 from .options import ADVICE, read_options, split_address

@@ -11,7 +11,7 @@ from typing import Any, Self
 import grpc
 from grpc import StatusCode, _channel, _common
 
-from ..scheduler import wait
+from ..core.scheduler import wait
 from .io_thread import Worker, post, run_callback
 from .messages import record_message
 from .stubs import Channel, Method

@@ -11,7 +11,7 @@ from typing import Any, Final, NoReturn
 import grpc
 from grpc import StatusCode, _common
 
-from ..scheduler import step
+from ..core.scheduler import step
 from .io_thread import Worker, post, run_callback
 from .messages import record_message
 from .server import ServerCall

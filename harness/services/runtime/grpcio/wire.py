@@ -22,7 +22,7 @@ from typing import Any, Final, NamedTuple, TypeAlias
 
 from grpc import StatusCode
 
-from ..errors import refuse
+from ..core.errors import refuse
 from .io_thread import io_loop
 from .options import ADVICE, set_keepalive
 

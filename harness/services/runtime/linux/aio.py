@@ -11,9 +11,9 @@ from collections.abc import Callable
 from errno import EINVAL, EOPNOTSUPP
 from typing import Final, NamedTuple
 
+from ..disk.syncs import RWF_DSYNC, RWF_SYNC
 from ..network.descriptors import os_error
 from ..network.pipes import EventCounter
-from ..syncs import RWF_DSYNC, RWF_SYNC
 from .descriptors import Pollable, lookup
 from .dispatch import EXECUTABLE, perform, system_call
 from .files import RWF_HIPRI, lookup_file

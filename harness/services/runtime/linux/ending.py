@@ -5,8 +5,8 @@ from __future__ import annotations
 from signal import Signals
 from typing import NoReturn
 
-from ..errors import MESSAGE_MAX, scrub
-from ..link import LINK
+from ..core.errors import MESSAGE_MAX, scrub
+from ..core.link import LINK
 
 
 def name_signal(number: int) -> str:

@@ -10,7 +10,7 @@ from ipaddress import IPv4Address, IPv4Interface
 from typing import Final, NamedTuple
 
 from ....commands.addresses import LOOPBACK
-from ..errors import refuse
+from ..core.errors import refuse
 from ..network.datagrams import DatagramSocket
 from ..network.descriptors import os_error
 from ..network.endpoints import Address

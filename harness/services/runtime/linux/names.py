@@ -7,9 +7,9 @@ from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE, EXDEV
 from typing import Final
 
 from ...description.fixed_layout import EXECUTABLE as GO_EXECUTABLE
-from ..files import file_status_at
+from ..core.paths import is_shared_memory, path_of
+from ..disk.files import file_status_at
 from ..network.descriptors import os_error
-from ..paths import is_shared_memory, path_of
 from .descriptors import lookup
 from .dispatch import GO, check_flags, system_call
 from .files import lookup_file

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from fcntl import F_UNLCK, F_WRLCK
 from typing import Final
 
-from ..originals import fstat
+from ..core.originals import fstat
 
 UNBOUNDED: Final = 1 << 63
 

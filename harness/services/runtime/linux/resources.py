@@ -9,7 +9,7 @@ import os
 from collections.abc import Iterable
 from typing import Any, Final
 
-from ..paths import real_open
+from ..core.paths import real_open
 from .descriptors import CLOSE_ON_EXEC, TABLE, close
 from .memory_maps import SHARED_MAPS, SharedMap
 from .process import PROCESS

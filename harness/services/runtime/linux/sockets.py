@@ -24,14 +24,14 @@ from errno import EAFNOSUPPORT, EAGAIN, ENOENT, ENOTSOCK, EPROTONOSUPPORT
 from select import POLLIN, POLLOUT
 from typing import Any, Final, TypeVar
 
-from ..errors import refuse
+from ..core.errors import refuse
+from ..core.paths import is_system_socket
+from ..disk.syncs import JOURNAL
 from ..network.descriptors import allocate, os_error
 from ..network.endpoints import Endpoint
 from ..network.names import PROTOCOLS
 from ..network.sockets import Socket
 from ..network.streams import Stream
-from ..paths import is_system_socket
-from ..syncs import JOURNAL
 from .descriptors import CREATION_FLAGS, OpenFile, Pollable, add, lookup
 from .dispatch import check_flags, system_call
 from .interfaces import NetlinkSocket

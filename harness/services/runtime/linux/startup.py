@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from ..syncs import JOURNAL
+from ..disk.syncs import JOURNAL
 from . import absent, controls, legacy, locks, memory_maps, messages, names, polling, socket_options, status, timers  # noqa: F401  # they register their system calls
 from .descriptors import add, open_output
 from .files import DiskFile

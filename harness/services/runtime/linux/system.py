@@ -8,7 +8,7 @@ from errno import EINVAL, EPERM
 from resource import RLIM_INFINITY, RLIMIT_NOFILE, RLIMIT_STACK
 from typing import Final
 
-from ..link import LINK
+from ..core.link import LINK
 from ..network.descriptors import os_error
 from .descriptors import DESCRIPTORS_MAX
 from .dispatch import EXECUTABLE, system_call

@@ -8,7 +8,7 @@ from errno import EINVAL
 from select import POLLIN
 from typing import Final
 
-from ..link import LINK
+from ..core.link import LINK
 from ..network.descriptors import File, allocate, os_error
 from .descriptors import CREATION_FLAGS, Pollable, add, lookup
 from .dispatch import EXECUTABLE, check_flags, system_call

@@ -17,7 +17,7 @@ from errno import EINTR, EINVAL
 from functools import partial
 from typing import Final, TypeVar
 
-from ..link import LINK
+from ..core.link import LINK
 from ..network.descriptors import os_error
 from .process import PROCESS, Blocked, Resume
 

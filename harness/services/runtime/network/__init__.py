@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..link import LINK
+from ..core.link import LINK
 from . import datagrams, declared, file_calls, names, pipes, polling, sockets, streams
 
 

@@ -21,7 +21,7 @@ from select import POLLERR, POLLIN, POLLOUT
 from typing import Any, Final
 
 from ...machine import address_of
-from ..link import LINK
+from ..core.link import LINK
 from .descriptors import os_error
 from .endpoints import Address, Endpoint
 from .names import BROADCASTS, hosts, is_group, is_local, own_address

@@ -10,7 +10,7 @@ from typing import Final
 
 from ....commands.addresses import ALL_PORTS, LOOPBACK, is_numeric
 from ...machine import address_of
-from ..link import LINK
+from ..core.link import LINK
 
 NAMES: Final[dict[str, str]] = {}
 """The address of each declared host name."""

@@ -9,8 +9,8 @@ from heapq import heapify, heappop, heappush
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT
 from typing import Any, Final, TypeVar
 
-from ..errors import refuse
-from ..scheduler import wait
+from ..core.errors import refuse
+from ..core.scheduler import wait
 
 T = TypeVar("T")
 

@@ -11,8 +11,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Final
 
-from ..errors import refuse
-from ..patching import patch
+from ..core.errors import refuse
+from ..core.patching import patch
 from .descriptors import DESCRIPTOR_MIN, close, descriptor_of, duplicate, duplicate_to, lookup
 from .file_objects import open_descriptor, read_into, scatter
 

@@ -9,7 +9,7 @@ from select import PIPE_BUF, POLLERR, POLLHUP, POLLIN, POLLOUT
 from stat import S_IFIFO
 from typing import Final
 
-from ..patching import patch
+from ..core.patching import patch
 from .descriptors import File, allocate, os_error
 
 PIPE_BYTES: Final = 1 << 16

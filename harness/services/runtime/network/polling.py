@@ -10,8 +10,8 @@ from importlib import reload
 from select import POLLERR, POLLHUP, POLLIN, POLLNVAL, POLLOUT, POLLPRI
 from typing import Any, Final, Self
 
-from ..patching import patch
-from ..scheduler import wait
+from ..core.patching import patch
+from ..core.scheduler import wait
 from .descriptors import (
     ALL_EVENTS,
     ALWAYS_REPORTED,

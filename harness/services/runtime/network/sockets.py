@@ -31,9 +31,9 @@ from select import POLLIN, POLLOUT
 from types import SimpleNamespace
 from typing import Any, Final, Self, TypeVar
 
-from ..errors import refuse
-from ..patching import patch
-from ..scheduler import step, wait
+from ..core.errors import refuse
+from ..core.patching import patch
+from ..core.scheduler import step, wait
 from .datagrams import DatagramSocket
 from .descriptors import DESCRIPTOR_MIN, FILES, POLLRDHUP, allocate, close, duplicate, os_error
 from .endpoints import Endpoint

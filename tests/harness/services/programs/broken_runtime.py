@@ -8,7 +8,7 @@ import time
 from functools import partial
 
 from upheld import Service
-from upheld.harness.services.runtime.link import LINK
+from upheld.harness.services.runtime.core.link import LINK
 
 PORT = 7000
 

@@ -240,7 +240,7 @@ def end():
 
 def start(machine):
     """Report the files as a note, and perform the steps for this second of the run."""
-    from upheld.harness.services.runtime.link import LINK  # the script does not need it
+    from upheld.harness.services.runtime.core.link import LINK  # the script does not need it
 
     LINK.emit("approximated", json.dumps(contents()))
     for steps in machine.settings.get("rounds", [])[LINK.now_ns // 10**9 :][:1]:

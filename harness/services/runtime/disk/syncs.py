@@ -1,0 +1,286 @@
+"""Syncs, which take virtual time and tell `folders.Folder` what becomes durable.
+
+A sync sends only the new end of a file that can only have been appended to. It sends other files whole.
+"""
+
+from __future__ import annotations
+
+import errno
+import mmap
+import os
+import stat
+from collections.abc import Callable, Collection
+from contextlib import suppress
+from fcntl import F_GETFL, fcntl
+from functools import partial
+from io import FileIO
+from os import fstat, listdir, lseek
+from os import open as real_open
+from os import stat as real_stat
+from typing import Any, Final
+
+from ...disks.contents import read_range
+from ...disks.tree import scan
+from ..core.audit import on_event
+from ..core.imports import note_machine_dependence
+from ..core.link import LINK
+from ..core.patching import patch
+from ..core.paths import is_own, own_root, path_of
+from ..core.scheduler import SCHEDULER, wait
+from ..core.shortages import call_checked
+from .file_changes import stamp
+from .write_limits import WRITE_LIMITS
+
+RWF_DSYNC: Final = 2
+RWF_SYNC: Final = 4
+
+C_SYNCS: Final = frozenset({"fsync", "fdatasync", "msync", "sync", "syncfs"})
+EXCLUSIVE_SYNC: Final = "all threads of a node waited for a sync of SQLite, or of a buffered file with O_SYNC"
+
+
+class Journal:
+    """What has changed since the last sync.
+
+    Attributes:
+        is_active: Whether a crash may be a power loss. Otherwise, a sync only takes time.
+        has_new_names: Whether any name may have changed.
+        lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
+        unseen: The inodes that can change unnoticed, through a memory map or SQLite.
+        sees_all_writes: Whether the position of each write is noted, as for a Go server.
+    """
+
+    def __init__(self) -> None:
+        self.is_active = self.has_new_names = self._has_blocked_others = False
+        self.sees_all_writes = False
+        self.lengths: dict[int, int] = {}
+        self.unseen: set[int] = set()
+        self._begun = self._completed = 0
+
+    def boot(self) -> None:
+        self.is_active = LINK.name in LINK.nodes and LINK.may_lose_power
+        self.has_new_names |= LINK.is_folder_dirty
+
+    def track(self, inode: int, *, is_created: bool) -> None:
+        self.has_new_names = True
+        self.lengths.pop(inode, None)
+        if self.is_active:
+            LINK.emit("file", inode, is_created, LINK.now_ns + LINK.wall_offset_ns)
+
+    def track_database(self, inode: int, *, is_new: bool) -> None:
+        """Record that SQLite has opened a file, whose syncs it will report."""
+        if is_new:
+            self.track(inode, is_created=True)
+        self.track_unseen_writes(inode)
+        LINK.emit("database", inode)
+
+    def track_truncation(self, inode: int, length: int, old_size: int | None) -> None:
+        """Record that a file was cut or extended. `old_size` is its size before that, if known."""
+        self.lengths.pop(inode, None)
+        # If the size stays the same, ext4 does not record it ahead of the data that was appended.
+        if self.is_active and length != old_size:
+            LINK.emit("truncated", inode, length)
+
+    def size_of(self, file: Any) -> int | None:
+        """Return the size of a path or descriptor that is about to be resized, or None if it is not needed or known."""
+        if self.is_active:
+            with suppress(OSError):  # the resizing call reports it
+                return real_stat(file).st_size
+        return None
+
+    def track_unseen_writes(self, inode: int) -> None:
+        self.unseen.add(inode)
+        self.lengths.pop(inode, None)
+
+    def sync(
+        self,
+        inodes: Collection[int] = (),
+        *,
+        is_global: bool = False,
+        is_exclusive: bool = False,
+        is_data_only: bool = False,
+    ) -> None:
+        """Sync all names, and these files or all files. If the sync `is_exclusive`, no other thread runs meanwhile."""
+        if LINK.name in LINK.nodes:
+            is_synced = self.begin_sync(inodes, is_global=is_global, is_data_only=is_data_only)
+            self.wait(is_synced, is_exclusive=is_exclusive)
+
+    def wait(self, is_synced: Callable[[], bool], *, is_exclusive: bool) -> None:
+        if is_exclusive and SCHEDULER.has_other_threads and not self._has_blocked_others:
+            self._has_blocked_others = True
+            LINK.effects.insert(-1, ("approximated", EXCLUSIVE_SYNC))  # before the sync, which may trigger a crash
+        (SCHEDULER.wait_exclusively if is_exclusive else wait)(is_synced)
+
+    def begin_sync(
+        self,
+        inodes: Collection[int] = (),
+        *,
+        is_global: bool = False,
+        descriptor: int = -1,
+        part: range | None = None,
+        is_data_only: bool = False,
+    ) -> Callable[[], bool]:
+        """Begin a sync on a node, and return a test of whether it has completed.
+
+        `descriptor` may refer to the only file, and `part` may limit the sync to some of its bytes. `is_data_only` says
+        that it acts like `fdatasync`, as `msync` and a write with `O_DSYNC` do.
+        """
+        tree, tails = None, []
+        if self.is_active:
+            if self.has_new_names or descriptor < 0:
+                tree, self.has_new_names = scan(own_root()), False
+            if descriptor < 0 and tree:
+                paths = {inode: path for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
+                tails = [self._tail(inode, path, part) for inode, path in paths.items() if is_global or inode in inodes]
+            else:
+                tails = [self._tail(inode, path_of(descriptor), part) for inode in inodes]
+        number = self._begun = self._begun + 1
+        LINK.emit("sync", tree, tails, is_data_only)
+        return lambda: self._completed >= number
+
+    def _tail(self, inode: int, path: str, part: range | None) -> tuple[int, int, int, int, int, bytes]:
+        """Return the inode, its time, and the arguments of `Contents.replace` that make its changes durable."""
+        with FileIO(real_open(path, os.O_RDONLY)) as file:
+            stamp(file.fileno())
+            status = fstat(file.fileno())
+            size = status.st_size
+            start = min(self.lengths.get(inode, 0) if part is None else part.start, size)
+            end = size if part is None else min(part.stop, size)
+            data = read_range(file.fileno(), start, end)
+        if part is not None or inode in self.unseen or (not self.sees_all_writes and _can_overwrite(inode)):
+            self.lengths.pop(inode, None)
+        else:
+            self.lengths[inode] = size
+        return inode, status.st_mtime_ns, start, end, size, data
+
+    def note_position(self, descriptor: int, offset: int) -> int:
+        """Record that a descriptor may write at `offset`, and return the offset."""
+        if self.lengths and (inode := fstat(descriptor).st_ino) in self.lengths and not _appends(descriptor):
+            self.lengths[inode] = max(0, min(self.lengths[inode], offset))
+        return offset
+
+    def complete(self) -> None:
+        self._completed += 1
+
+    def on_c_symbol(self, _: object, name: object) -> None:
+        """Notice a sync through ctypes, also where no seccomp filter traps it."""
+        if name in C_SYNCS:
+            note_machine_dependence("syncs files through ctypes")
+            self.on_c_sync()
+
+    def on_c_sync(self) -> None:
+        """Keep all files whole, because C code syncs some of them."""
+        if self.is_active:
+            self.is_active = False
+            LINK.emit("invisible_sync")
+
+
+JOURNAL: Final = Journal()
+
+
+def _appends(descriptor: int) -> bool:
+    flags = fcntl(descriptor, F_GETFL)
+    return bool(flags & os.O_APPEND) or not flags & os.O_ACCMODE
+
+
+def _can_overwrite(inode: int) -> bool:
+    for descriptor in map(int, listdir("/dev/fd")):
+        with suppress(OSError):
+            status = fstat(descriptor)
+            if (
+                status.st_ino == inode
+                and not _appends(descriptor)
+                and lseek(descriptor, 0, os.SEEK_CUR) < status.st_size
+            ):
+                return True
+    return False
+
+
+def to_open_flags(write_flags: int) -> int:
+    """Return the flag of `open` that makes each write sync like one with `RWF_SYNC`, or else with `RWF_DSYNC`."""
+    return os.O_SYNC if write_flags & RWF_SYNC else os.O_DSYNC
+
+
+def syncs_only_data(flags: int) -> bool:
+    """Return whether the flags of an open file lack `O_SYNC`, whose bits include that of `O_DSYNC`."""
+    return flags & os.O_SYNC != os.O_SYNC
+
+
+def fsync(fd: Any, *, is_exclusive: bool = False, is_data_only: bool = False) -> None:
+    if is_synced := begin_fsync(fd if isinstance(fd, int) else fd.fileno(), is_data_only=is_data_only):
+        JOURNAL.wait(is_synced, is_exclusive=is_exclusive)
+
+
+def begin_fsync(descriptor: int, part: range | None = None, *, is_data_only: bool = False) -> Callable[[], bool] | None:
+    """Begin to sync an open file. Return a test of whether that has completed, or None if it is not on a node's disk."""
+    status, path = fstat(descriptor), path_of(descriptor)
+    if not stat.S_ISREG(status.st_mode) and not stat.S_ISDIR(status.st_mode):
+        raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+    if not is_own(path) or LINK.name not in LINK.nodes:
+        return None
+    stamp(descriptor)  # it may have changed through a memory map
+    inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
+    if path.endswith(" (deleted)"):
+        descriptor = -1
+    return JOURNAL.begin_sync(inodes, descriptor=descriptor, part=part, is_data_only=is_data_only)
+
+
+def _fdatasync(fd: Any) -> None:
+    fsync(fd, is_data_only=True)
+
+
+def _allocate(allocate: Callable[[int, int, int], None], descriptor: int, offset: int, length: int, /) -> None:
+    """Call `posix_fallocate`, which extends a file in one step."""
+    old_size = JOURNAL.size_of(descriptor)
+    call_checked(allocate, descriptor, offset, length)
+    if old_size is not None:
+        JOURNAL.track_truncation(fstat(descriptor).st_ino, max(old_size, offset + length), old_size)
+
+
+class _Map(mmap.mmap):
+    """A memory map. Flushing any part of a shared one syncs the whole file."""
+
+    def __init__(
+        self,
+        fileno: int,
+        length: int,  # noqa: ARG002  # `__new__` uses it
+        flags: int = mmap.MAP_SHARED,
+        prot: int = mmap.PROT_WRITE,
+        access: int = mmap.ACCESS_DEFAULT,
+        *_: Any,
+        **__: Any,
+    ) -> None:
+        writes = (
+            flags & mmap.MAP_SHARED and prot & mmap.PROT_WRITE and access in {mmap.ACCESS_DEFAULT, mmap.ACCESS_WRITE}
+        )
+        self._path = path_of(fileno)
+        self._inodes = [fstat(fileno).st_ino] if writes and is_own(self._path) else []
+        for inode in self._inodes:
+            JOURNAL.track_unseen_writes(inode)
+            WRITE_LIMITS.count_map(fileno, len(self))
+
+    def flush(self, offset: int = 0, size: int | None = None, /, *, flags: int = 0) -> None:
+        size = len(self) - offset if size is None or size == -1 else size
+        if offset < 0 or not 0 <= size <= len(self) - offset:
+            raise ValueError("flush values out of range")
+        if self._inodes:
+            if offset % mmap.PAGESIZE:
+                raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+            stamp(self._path)
+            if not flags or flags & vars(mmap)["MS_SYNC"]:
+                JOURNAL.sync(self._inodes, is_data_only=True)
+
+    def resize(self, newsize: int, /) -> None:
+        old_size = self.size() if self._inodes else None
+        super().resize(newsize)
+        for inode in self._inodes:
+            JOURNAL.track_truncation(inode, self.size(), old_size)
+
+
+def install() -> None:
+    patch(os, fsync=fsync, fdatasync=_fdatasync, sync=lambda: JOURNAL.sync(is_global=True))
+    if allocate := getattr(os, "posix_fallocate", None):  # not on macOS
+        patch(os, posix_fallocate=partial(_allocate, allocate))
+    patch(mmap, mmap=_Map)
+    on_event("ctypes.dlsym", JOURNAL.on_c_symbol)
+    LINK.handlers["synced"] = JOURNAL.complete
+    LINK.at_boot.append(JOURNAL.boot)

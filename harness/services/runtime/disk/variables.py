@@ -1,0 +1,36 @@
+"""Reports the variables that a program sets or reads from a `.env` file, so that its secrets are masked."""
+
+from __future__ import annotations
+
+import os
+import re
+from contextlib import suppress
+from typing import Final
+
+from ..core import originals
+from ..core.audit import on_event
+from ..core.link import LINK
+
+ENV_FILE: Final = re.compile(r"(?:^|/)\.env\.[\w.]+$|\.env$")
+ENV_FILE_MAX_BYTES: Final = 1 << 20
+ASSIGNMENT: Final = re.compile(
+    rb"""(?m)^[ \t]*(?:export )?(\w+)[ \t]*=[ \t]*(?:"([^"]*)"|'([^']*)'|(.*?)(?:[ \t]+#.*)?[ \t\r]*$)"""
+)
+
+
+def report_env_file(path: str, descriptor: int) -> None:
+    """Report the variables in an open file if it is a `.env` file. Many libraries read one without setting them."""
+    if not ENV_FILE.search(path):
+        return
+    with suppress(OSError):  # it may be open only for writing
+        for name, *spellings in ASSIGNMENT.findall(originals.pread(descriptor, ENV_FILE_MAX_BYTES, 0)):
+            _report(name, b"".join(spellings))
+
+
+def _report(name: bytes, value: bytes) -> None:
+    if LINK.name:
+        LINK.emit("variable", os.fsdecode(name), os.fsdecode(value))
+
+
+def install() -> None:
+    on_event("os.putenv", _report)

@@ -1,0 +1,1 @@
+"""Keeps a Python program and its C code from leaving the simulation."""
