@@ -17,7 +17,7 @@ from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
 from ...harness.services.description.definition import Service
 from ...harness.services.description.properties import refuse_properties
-from ...harness.services.machines.nodes import ServiceClient
+from ...harness.services.machines.clients import ServiceClient
 from ...harness.services.plans.faults import BASIC_FAULTS, ROT, fault_kinds, list_named
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
 from ...harness.system import Budget, Experiment, System

@@ -22,7 +22,7 @@ from ...harness.commands.node_names import resolve_alias
 from ...harness.faults.nodes import RESTART
 from ...harness.plan import LEADER, CrashCause, Fences, Plan, PlannedOperation, ScriptCheck
 from ...harness.services.machines.host import sharing_servers
-from ...harness.services.machines.nodes import SCRIPT_CLIENTS_MAX
+from ...harness.services.machines.run import SCRIPT_CLIENTS_MAX
 from ...harness.simulator.driver import NEVER_NS, Driver
 from ...harness.simulator.node_incarnation import SlowedCode
 from ...harness.system import System

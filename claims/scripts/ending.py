@@ -21,7 +21,7 @@ from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.services.deadline import DEADLINE_FACTOR, RECOVERY_BOUND
 from ...harness.services.description.properties import numbers_calls
-from ...harness.services.machines.nodes import FINAL_WRITER
+from ...harness.services.machines.run import FINAL_WRITER
 from ...harness.services.plans.operations import FINAL_ATTEMPTS, SCRIPT_PROBE_KEY
 from ...harness.services.plans.planner import Planner
 from ...harness.swarm import RECOVERY_NS

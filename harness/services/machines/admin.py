@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any, Final
 
 from ....impl.node import Context
 from ...commands.containers import Container
 from ..diagnostics import PENDING, UNREADY
 from ..processes.start_watch import STARTING, report_wait
-from .nodes import ServiceRun
+from .nodes import CurrentRun
 from .startup import POLL_NS, CommandNode
 
 HEALTH_POLL: Final = "health"
@@ -21,7 +20,7 @@ class Admin(CommandNode):
     It starts when all ports are open. In a compose project it starts at once, and is told when to check a node's health.
     """
 
-    def __init__(self, context: Context, current_run: Callable[[], ServiceRun]) -> None:
+    def __init__(self, context: Context, current_run: CurrentRun) -> None:
         super().__init__(context, current_run)
         self._leader = ""
         self._pending: list[str] | None = None

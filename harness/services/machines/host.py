@@ -32,9 +32,11 @@ from ..observed import PrintedLine
 from ..processes.handles import ForkServer
 from ..versions import version_changes
 from .admin import Admin
-from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
+from .clients import ServiceClient, SuiteClient
+from .nodes import ServiceNode
 from .observer import Observer
 from .programs import Programs
+from .run import ServiceRun
 from .shared_values import SharingClient, SharingCommandClient
 from .startup import CommandClient, CommandNode, CommandRun, SuiteCommandClient
 
@@ -52,13 +54,13 @@ class _ThreadState(threading.local):
         self.servers: dict[_ServerKey, ForkServer] = {}
         self.is_sharing = False
         self.scripted: set[_ServerKey] = set()  # tests share these servers, and may change their inputs between runs
-        self.run: ServiceRun
+        self.run: ServiceRun[ServiceNode]
 
 
 _STATE: Final = _ThreadState()
 
 
-def current_run() -> ServiceRun:
+def current_run() -> ServiceRun[ServiceNode]:
     """Return the run whose events this thread is handling."""
     return _STATE.run
 
@@ -174,7 +176,9 @@ class ServiceHost:
     def _key(self, python: Interpreter) -> _ServerKey:
         return self, python.hash_seed
 
-    def _new_run(self, server: ForkServer, plan: Plan, root: Path, prepared: PreparedFolders | None) -> ServiceRun:
+    def _new_run(
+        self, server: ForkServer, plan: Plan, root: Path, prepared: PreparedFolders | None
+    ) -> ServiceRun[ServiceNode]:
         # A probe has no recovery phase, so the functions need not hold at its end.
         is_observed = self.properties and (plan.script or plan.phases.quiet_ns > plan.phases.heal_ns)
         output = list[PrintedLine]() if is_observed else None
@@ -253,7 +257,7 @@ class ServiceHost:
 class OpenRun:
     """A run that stays open between the steps of a script. It owns its fork server, so no other run can end that."""
 
-    def __init__(self, run: ServiceRun, key: _ServerKey) -> None:
+    def __init__(self, run: ServiceRun[ServiceNode], key: _ServerKey) -> None:
         self._run = run
         self._key = key
         self.is_closed = False
@@ -287,7 +291,7 @@ class OpenRun:
 
 
 @contextmanager
-def _as_current(run: ServiceRun) -> Iterator[None]:
+def _as_current(run: ServiceRun[ServiceNode]) -> Iterator[None]:
     """Let the nodes find this run. Blocks nest if the condition for which a script waits uses another cluster."""
     outer = getattr(_STATE, "run", None)
     _STATE.run = run

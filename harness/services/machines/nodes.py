@@ -1,12 +1,20 @@
-"""The simulator's nodes and clients that stand for machines. They pass events to a process, and apply its effects."""
+"""The simulator's node that stands for a machine. It passes events to a process, and applies its effects.
+
+The simulator and the process take turns. `deliver` sends events with the simulated time, and the process runs until all
+of its threads wait. It replies with its effects, which are tuples that begin with a kind, and with its next deadline.
+`ServiceNode.effects` has the function for each kind; `transport`, `files`, `steps` and subclasses add their own.
+
+Any effect may trigger a fault that ends the process, and the rest of the reply is then dropped. The process has already
+run past that point, so it pauses after `PAUSING_EFFECTS`, where a fault must find it exactly.
+
+Each restart of a node creates a new `ServiceNode`, which inherits what outlives a process. A client keeps its object,
+and calls `on_start` again for each new process.
+"""
 
 from __future__ import annotations
 
-import json
-import sys
-from collections.abc import Callable, Collection, Hashable
+from collections.abc import Callable, Collection
 from contextlib import suppress
-from dataclasses import dataclass, field
 from functools import partial
 from importlib.machinery import SourceFileLoader
 from pathlib import Path
@@ -17,27 +25,20 @@ from msgspec.structs import replace
 from ....histories.errors import UsageError
 from ....histories.node_error import NodeError
 from ....histories.secret_values import note_variable
-from ....histories.trace import INTERRUPTED, PROTOBUF, Note
+from ....histories.trace import PROTOBUF, Note
 from ....histories.values import thaw
-from ....impl.node import SECOND, Context, Invocation, Message
-from ....specs.model import Model, acknowledgements
-from ....specs.workloads.base import is_result_required
+from ....impl.node import SECOND, Context, Message
 from ...faults.steps import RESPONSE, step_of
-from ...plan import Plan
 from ...randomness import SeededRng, stream
-from ...simulator.client import ClientIncarnation
 from ...simulator.incarnation import Incarnation
 from ...simulator.machine import TERMINATE, Machine
 from ...simulator.node_errors import ReportedError
 from ...simulator.node_incarnation import NodeIncarnation
 from ...simulator.routes import CLIENT_ADDRESS
-from ...simulator.triggers import EARLY, FILE_CHANGES
 from .. import channel
 from ..diagnostics import (
     ASSERTION_VANISHED,
     ATTEMPTED,
-    DECODING_ERROR,
-    DISCONNECTED,
     EXITED,
     HEARD_PEER,
     INVARIANT_CALLED,
@@ -45,34 +46,28 @@ from ..diagnostics import (
     MISSING_CALL,
     OPENED_DATABASE,
     REIMPORTED,
-    RESPONDERS,
-    TIMED_OUT,
     UNCONFINED,
-    UNDECODED,
     WAITING,
     Exit,
 )
 from ..disks.folders import Folder
-from ..disks.prepared_folders import PreparedFolders
-from ..exchanges.messages import Message as Decoded
-from ..exchanges.naming import StepName, StepNamer
-from ..exchanges.pairing import SQLITE
-from ..machine import OBSERVER, ServiceCall
+from ..machine import OBSERVER
 from ..observed import PrintedLine
 from ..processes.debugging import SESSION, DebugSession
-from ..processes.handles import ForkServer, MachineProcess
+from ..processes.handles import MachineProcess
 from ..processes.output import OutputRecorder
 from ..processes.start_watch import START_WATCH
 from ..processes.watchdog import explain_exit, running_lines
 from ..runtime.core.link import Boot
 from ..segments import Segment
-from ..sites import SiteRecorder
+from .files import FileEffects
 from .orphans import OrphanedSockets
-from .transport import Connection, Transport
+from .run import ServiceRun
+from .steps import StepReporter
+from .transport import Transport
 from .uptime import Uptime
 
 WAKE: Final = "wake"
-FILE_EFFECTS: Final = frozenset({"file", "database", "truncated", "invisible_sync"})
 NETWORK_EFFECTS: Final = frozenset({"listen", "listened", "connect", "udp"})
 """The effects after which other machines can influence a process."""
 
@@ -89,85 +84,7 @@ No two real clocks agree exactly. Nodes that seed their election timeouts from t
 ones after a common restart, and never elect a leader.
 """
 
-SCRIPT_CLIENTS_MAX: Final = 64
-"""The clients that have an address in a script. A machine learns them at its start, before the script has used them."""
-
-FINAL_WRITER: Final = SCRIPT_CLIENTS_MAX
-"""The number of one more client, which makes the final writes of a script if the service must recover."""
-
-
-@dataclass
-class SharedValue:
-    """What a service's `shared` makes for one key. `maker` is the client whose attempt is under way."""
-
-    is_made: bool = False
-    value: Any = None
-    attempts: int = 0
-    maker: ServiceClient | None = None
-    waiting: list[ServiceClient] = field(default_factory=list)
-
-
-@dataclass(frozen=True)
-class ServiceRun:
-    """What the machines of one run share.
-
-    Attributes:
-        root: Holds their folders.
-        prepared: What the folder of each node starts with, or None unless the cluster was prepared once.
-        output: What the nodes have printed, or None unless `always` or `eventually` will read it.
-        machines: Their latest incarnations.
-        requests: The requests that stand-ins have answered, as the fields of `RecordedRequest.parse`.
-        shared_by_key: The work of `shared` for the identity of each key.
-        shared_by_call: The value of each call that has got one, by the index of its invocation.
-    """
-
-    reference: str
-    server: ForkServer
-    plan: Plan
-    root: Path
-    prepared: PreparedFolders | None = None
-    output: list[PrintedLine] | None = None
-    machines: dict[str, ServiceNode] = field(default_factory=dict)
-    sites: SiteRecorder = field(default_factory=SiteRecorder)
-    requests: list[channel.Entry] = field(default_factory=list)
-    shared_by_key: dict[Hashable, SharedValue] = field(default_factory=dict)
-    shared_by_call: dict[int, Any] = field(default_factory=dict)
-
-    @property
-    def may_lose_power(self) -> bool:
-        plan = self.plan
-        if plan.script:  # its later faults are unknown
-            return True
-        return bool(plan.settings.get("power_loss")) or any(fault.cause == "power-loss" for fault in plan.faults)
-
-    @property
-    def clients(self) -> tuple[str, ...]:
-        numbers = range(FINAL_WRITER + 1) if self.plan.script else {each.client for each in self.plan.operations}
-        return tuple(f"c{number}" for number in sorted(numbers))
-
-    def request_import_reports(self, boot: Boot) -> None:
-        """Let a machine report which of its imports the fork server can share."""
-        boot.reports_imports = True
-
-    def end_processes(self) -> None:
-        for machine in self.machines.values():
-            machine.end_process()
-
-    def abandon_processes(self) -> None:
-        for machine in self.machines.values():
-            if machine.process is not None:
-                machine.process.abandon()
-
-    def awaited_counts(self, node: str) -> dict[str, int]:
-        """Return for each event the last occurrence at this machine that a fault may wait for."""
-        counts: dict[str, int] = {}
-        if node in self.plan.node_ids:
-            for fault in self.plan.faults:
-                if fault.on and fault.on.node in {node, "*"}:
-                    event = fault.on.event.removeprefix(EARLY)  # the machine does not know when it is ready
-                    last = sys.maxsize if fault.armed_ns else fault.on.k
-                    counts[event] = max(last, counts.get(event, 0))
-        return counts
+type CurrentRun = Callable[[], ServiceRun[ServiceNode]]
 
 
 class ServiceNode:
@@ -177,11 +94,11 @@ class ServiceNode:
         out: The simulator's incarnation, which is the outbox.
         process: The process, or None if it is not running.
         exit_status: The status with which the process has exited, or None if it has not, or a signal has ended it.
-        is_debugged: Whether the user may be in the debugger, which turns the watchdog off.
+        debug: The session of a replay in which the user may be in the debugger, which turns the watchdog off.
         effects: The function for each kind of effect.
     """
 
-    def __init__(self, context: Context, current_run: Callable[[], ServiceRun]) -> None:
+    def __init__(self, context: Context, current_run: CurrentRun) -> None:
         self.context, self._current_run = context, current_run
         self.name = context.id
         self.out: Incarnation
@@ -190,7 +107,7 @@ class ServiceNode:
         self.has_received_data = False
         self.process: MachineProcess | None = None
         self.exit_status: int | None = None
-        self.is_debugged = self._is_restarted = False
+        self._is_restarted = False
         self.debug: DebugSession | None = None
         self._wake_ns: int | None = None
         self._woken_ns = self._heard_ns = 0
@@ -200,7 +117,7 @@ class ServiceNode:
         self.transport = Transport(self)
         self._orphans: OrphanedSockets | None = None
         self._output: OutputRecorder | None = None
-        self._statements = StepNamer(SQLITE)
+        self._files: FileEffects
         self.effects: dict[str, Callable[..., object]] = {
             **self.transport.effects,
             "refused": self._refuse,
@@ -211,8 +128,6 @@ class ServiceNode:
             "variable": note_variable,
             "exit_status": partial(setattr, self, "exit_status"),
             "crashed": self._on_ended,
-            "file_change": self._on_file_change,
-            "statement": self._on_statement,
             "raised": self._record_error,
             "attempted": partial(self.diagnose, ATTEMPTED),
             "missing_call": partial(self.diagnose, MISSING_CALL),
@@ -227,35 +142,58 @@ class ServiceNode:
         }
 
     def on_start(self, out: Any, /) -> None:
-        run, context, self.out, self._wake_ns = self._current_run(), self.context, out, None
+        self.out = out
+        self._wake_ns = None
+        run = self._current_run()
         if previous := run.machines.get(self.name):
-            self.folder, self._is_restarted = previous.folder, self.name in context.peers
-            self._orphans = previous._orphans  # noqa: SLF001  # of the same class
-            self.uptime = previous.uptime
-            self.has_received_data = previous.has_received_data
+            self._inherit(previous)
         else:
-            self.uptime = Uptime(run.plan, self.name)
-            rng = SeededRng(stream(run.plan.seed, "torn", self.name))
-            self.folder = Folder(run.root / self.name, rng)
-            self._fill_folder()
+            self._create_machine(run)
         if not run.machines:
-            if run.plan.whole_writes:
-                out.note("approximated", "no TCP write was split (`split_writes=False`)")
-            for package in sorted(run.server.packages.intersection(run.server.unshared)):
-                self.diagnose(REIMPORTED, package, run.server.unshared[package])
+            self._record_run_notes(run)
         run.machines[self.name] = self
-        self.effects.update(
-            file=self.folder.track,
-            invisible_sync=self.folder.stop_tracking,
-            database=self.folder.track_database,
-            truncated=self.folder.track_truncation,
-            dirty_sync=self._on_dirty_sync,
-            sync=self._sync_in_background,
-        )
-        if self.name in context.peers:
-            self.effects["close_all"] = lambda: None  # `on_crash` follows
-            if any(map(step_of, run.plan.faults)) and self.name not in out.kernel.variant.infrastructure:
-                self.transport.on_step = self._on_step
+        self._add_effects(run)
+        boot = self._build_boot(run)
+        self._attach_output(boot)
+        self._attach_debugger(boot)
+        self.process = self._start_process(boot)
+        self._apply_reply(self.process, boot.now_ns)
+
+    def _inherit(self, previous: ServiceNode) -> None:
+        """Take over what outlives a process."""
+        self.folder = previous.folder
+        self.uptime = previous.uptime
+        self.has_received_data = previous.has_received_data
+        self._orphans = previous._orphans
+        self._is_restarted = self.name in self.context.peers
+
+    def _create_machine(self, run: ServiceRun[ServiceNode]) -> None:
+        self.uptime = Uptime(run.plan, self.name)
+        rng = SeededRng(stream(run.plan.seed, "torn", self.name))
+        self.folder = Folder(run.root / self.name, rng)
+        self._fill_folder()
+
+    def _record_run_notes(self, run: ServiceRun[ServiceNode]) -> None:
+        """Record what holds for all machines. The first one does this."""
+        if run.plan.whole_writes:
+            self.out.note("approximated", "no TCP write was split (`split_writes=False`)")
+        for package in sorted(run.server.packages.intersection(run.server.unshared)):
+            self.diagnose(REIMPORTED, package, run.server.unshared[package])
+
+    def _add_effects(self, run: ServiceRun[ServiceNode]) -> None:
+        """Add the effects that need the folder or the plan."""
+        self._files = FileEffects(self, self.folder)
+        self.effects.update(self._files.effects)
+        if self.name not in self.context.peers:
+            return
+        self.effects["close_all"] = lambda: None  # `on_crash` follows
+        if any(map(step_of, run.plan.faults)) and self.name not in self.out.kernel.variant.infrastructure:
+            steps = StepReporter(self._node_out)
+            self.transport.on_step = steps.on_step
+            self.effects["statement"] = steps.on_statement
+
+    def _build_boot(self, run: ServiceRun[ServiceNode]) -> Boot:
+        context = self.context
         now_ns = context.clock.monotonic_ns()
         boot = Boot()
         boot.reference = run.reference
@@ -274,19 +212,24 @@ class ServiceNode:
         boot.seed = context.rng.below(1 << 52)
         boot.uptime_ns = self.uptime.start_process(now_ns)
         boot.listing_seed = stream(run.plan.seed, "listing", self.name).getrandbits(52)
-        boot.is_traced = out.kernel.full
-        observed = self._kept_output()
-        watch = START_WATCH.get() if self.name in context.peers else None
-        boot.records_output = out.kernel.full or observed is not None or watch is not None
+        boot.is_traced = self.out.kernel.full
         boot.now_ns = now_ns
         boot.wall_offset_ns = self._read_wall_ns() - now_ns
-        if out.kernel.full and (session := SESSION.get()):
-            self.debug, self.is_debugged = session, True
+        return boot
+
+    def _attach_output(self, boot: Boot) -> None:
+        """Record what the process prints, if anything will read it."""
+        kernel = self.out.kernel
+        observed = self._kept_output()
+        watch = START_WATCH.get() if self.name in self.context.peers else None
+        boot.records_output = kernel.full or observed is not None or watch is not None
+        self._output = OutputRecorder(kernel, self.folder.path, observed, watch) if boot.records_output else None
+
+    def _attach_debugger(self, boot: Boot) -> None:
+        if self.out.kernel.full and (session := SESSION.get()):
+            self.debug = session
             self.effects.update(stopped=session.on_stopped, quit=session.on_quit)
-            boot.debug_event = session.event_for(self.name, out.kernel.now)
-        self._output = OutputRecorder(out.kernel, self.folder.path, observed, watch) if boot.records_output else None
-        self.process = self._start_process(boot)
-        self._apply_reply(self.process, now_ns)
+            boot.debug_event = session.event_for(self.name, self.out.kernel.now)
 
     def _kept_output(self) -> list[PrintedLine] | None:
         """Return the list that receives all lines that this machine prints, or None if nobody needs them."""
@@ -384,15 +327,6 @@ class ServiceNode:
         if is_response and self.transport.on_step:
             self._node_out.step(RESPONSE)
 
-    def _on_step(self, step: StepName, connection: Connection | None) -> None:
-        self._node_out.hold_reply = connection.hold_reply if connection else None
-        for name in step.aliases:
-            self._node_out.step(name)
-
-    def _on_statement(self, statement: str, result: str) -> None:
-        if step := self._statements.name([Decoded(0, statement)], [Decoded(0, result)]):
-            self._on_step(step, None)
-
     def on_crash(self) -> None:
         """Apply the latest crash of the simulator's machine to the process, the sockets and the files."""
         machine = self.out.endpoint
@@ -452,7 +386,7 @@ class ServiceNode:
     def _apply_reply(self, process: MachineProcess, now_ns: int) -> None:
         effects, wake_ns = self._apply_effects(process)
         while effects and effects[-1][0] in PAUSING_EFFECTS and self.process is process:
-            events = [("recount",)] if self._is_starting else []
+            events = [("recount",)] if self.is_starting else []
             if effects[-1][0] == "statement" and self.out.kernel.is_healed:
                 events.append(("mute_statements",))
             with suppress(ConnectionError):  # the missing reply reports the exit
@@ -473,7 +407,7 @@ class ServiceNode:
             self._report_exit(process)
         if self._output:
             self._output.collect()
-        effects = self._track_files(effects)
+        effects = self._files.track(effects)
         last_visible = _find_last_traffic(effects) if self.out.kernel.full else -1
         for at, (kind, *arguments) in enumerate(effects):
             self._is_ahead = at < last_visible
@@ -484,57 +418,19 @@ class ServiceNode:
         return effects, wake_ns
 
     def _watch(self) -> None:
-        if self.process and not self.is_debugged and (refusal := self.process.watch()):
+        if self.process and self.debug is None and (refusal := self.process.watch()):
             self._refuse(refusal)
 
     @property
-    def _is_starting(self) -> bool:
+    def is_starting(self) -> bool:
         """Whether changes to files are early: the node has never received data, or the cluster is not ready."""
         return bool(self.out.kernel.why_not_ready) or not self.has_received_data
-
-    def _on_dirty_sync(self) -> None:
-        if not self._is_starting:  # a start with many syncs would use up the faults that wait for them
-            self._node_out.dirty_sync()
-
-    def _on_file_change(self, kind: str, names: list[str]) -> None:
-        if self._is_starting:
-            self._node_out.early_file_change(kind)
-        else:
-            self._node_out.file_change(kind)
-        if self.process is None and self.out.kernel.full:
-            text = f"{FILE_CHANGES[kind]} {' to '.join(names)}"
-            self.out.kernel.transport(self.name, INTERRUPTED, text)
 
     def _report_exit(self, process: MachineProcess) -> NoReturn:
         reason, is_crash = explain_exit(self.end_process())
         if not is_crash:
             self._refuse(reason)
         self._crash("ProcessExit", reason, running_lines(process.report)[0])
-
-    def _track_files(self, effects: list[channel.Entry]) -> list[channel.Entry]:
-        """Tell the folder what the process did to its files, and return the effects that remain to be applied.
-
-        This comes first because any effect may trigger a power loss, and the real files have all changes by then.
-        """
-        remaining = []
-        for effect in effects:
-            kind = effect[0]
-            if kind in FILE_EFFECTS:
-                self.effects[kind](*effect[1:])
-                continue
-            remaining.append(effect)
-            if kind == "sync" and self.folder.begin_sync(*effect[1:]):
-                remaining.append(("dirty_sync",))
-        return remaining
-
-    def _sync_in_background(self, *_: Any) -> None:
-        self._node_out.on_synced = self._complete_background_sync
-        self._node_out.store("files", None)  # for the faults that act on a write
-        self._node_out.sync()
-
-    def _complete_background_sync(self) -> None:
-        self.folder.complete_sync()
-        self._node_out.handle_when_free(self.deliver, ("synced",))
 
     def _refuse(self, reason: str) -> NoReturn:
         if self._has_sigterm:
@@ -579,130 +475,6 @@ class ServiceNode:
 
     def diagnose(self, kind: str, *facts: Any) -> None:
         self.out.kernel.diagnostics.append(Note(self.out.kernel.now, self.name, kind, facts))
-
-
-class ServiceClient(ServiceNode):
-    """Implements `impl.node.Client`. Its process starts with its first operation, and again after it was ended.
-
-    A result is attributed to the last node whose data reached a socket, even if the operation completes later.
-    """
-
-    out: ClientIncarnation
-
-    def __init__(
-        self, context: Context, current_run: Callable[[], ServiceRun], *, cancel: bool, model: Model[Any] | None
-    ) -> None:
-        super().__init__(context, current_run)
-        self._cancels, self._number, self._invoked_ns = cancel, 0, 0
-        self._model, self._action = model, ""
-        self._responders: list[str] = []
-        self._has_answer = self._is_disconnected = False
-        self.transport.on_received = self._add_responder
-        self.effects.update(
-            completed=self._complete,
-            unencodable=self._complete_unencodable,
-            failed=self._fail,
-            stuck=self.kill,
-            handshake_done=self._responders.clear,
-        )
-
-    def on_invoke(self, invocation: Invocation, out: Any, /) -> None:
-        if self.process is None:
-            self.on_start(out)
-        node = invocation.node or self.context.rng.choice(self.context.peers)
-        self._number += 1
-        self._action, self._invoked_ns = invocation.action, out.kernel.now
-        self._send_call(ServiceCall(invocation.action, thaw(invocation.key), thaw(invocation.argument), node))
-
-    def _send_call(self, call: ServiceCall, shared: Any = None, /) -> None:
-        self._responders.clear()
-        self._has_answer = self._is_disconnected = False
-        self.deliver(("invoke", self._number, json.dumps([call, shared])))
-
-    def on_message(self, sender: str, message: Message, out: Any, /) -> None:
-        if isinstance(message, Segment) and message.kind in {"fin", "rst"}:
-            self._is_disconnected = True
-        super().on_message(sender, message, out)
-
-    def _add_responder(self, node: str) -> None:
-        self._responders[:] = [*(each for each in self._responders if each != node), node]
-        self._has_answer = True
-
-    def on_timeout(self, _: Any, /) -> None:
-        self._number += 1
-        run, now_ns = self._current_run(), self.out.kernel.now
-        if run.plan.script or now_ns >= run.plan.phases.final_ns:
-            timer_ns = 0 if self._wake_ns is None else now_ns + self._wake_ns - self.context.clock.monotonic_ns()
-            self.diagnose(TIMED_OUT, self._heard_ns > self._invoked_ns, self._woken_ns, timer_ns)
-            for machine in run.machines.values():
-                if machine is self or machine.name in run.plan.node_ids:
-                    machine.record_waiting_lines()
-        if self._cancels:
-            self.deliver(("cancel",))
-        else:
-            self.kill()
-
-    def kill(self) -> int:
-        self.out.end_session()
-        return super().kill()
-
-    def _end_connections(self) -> None:
-        """Close them. Replacing a client is no fault, so it must not leave a server with a half-open connection."""
-        self.transport.close_all()
-
-    def _complete(self, number: int, result: str) -> None:
-        if number != self._number:
-            return
-        sender = self.out.replying_node
-        self.out.replying_node = self._responders[-1] if self._responders else None
-        if len(self._responders) > 1:
-            self.diagnose(RESPONDERS, *self._responders)
-        self.out.complete("ok", self._result(json.loads(result)))
-        self.out.replying_node = sender
-
-    def _result(self, value: Any) -> Any:
-        """Return the result for the history, given the one that `perform` returned."""
-        model = self._model
-        if value is None and model is not None and not is_result_required(model, self._action, None):
-            return acknowledgements(model)[self._action]
-        return value
-
-    def _complete_unencodable(self, number: int, text: str) -> None:
-        """Handle a result that is not JSON, which only a plain write may return."""
-        if number == self._number and (self._model is None or is_result_required(self._model, self._action, text)):
-            self._refuse(
-                f"{self._action} returned {text}, which is not a JSON value; "
-                "return results in the form in which they were written, or None"
-            )
-        self._complete(number, "null")
-
-    def _fail(self, number: int, is_definite: bool, kind: str, message: str, location: str) -> None:  # noqa: FBT001  # from the process
-        if number != self._number:
-            return
-        if self._is_disconnected and not self._has_answer:
-            self.diagnose(DISCONNECTED)
-        if self._responders and DECODING_ERROR.match(f"{kind}: {message}"):
-            self.diagnose(UNDECODED, self._responders[-1])
-        self.out.complete("fail" if is_definite else "info", f"{kind} at {location}: {message}".removesuffix(": "))
-
-
-class SuiteClient(ServiceClient):
-    """A client whose results are those of a suite's own client, so that the suite's checkers can read them."""
-
-    _argument: Any = None
-
-    def on_invoke(self, invocation: Invocation, out: Any, /) -> None:
-        self._argument = invocation.argument
-        super().on_invoke(invocation, out)
-
-    def _result(self, value: Any) -> Any:
-        if self._action == "cas" and not isinstance(value, bool):
-            self._refuse(f"cas returned {value!r:.60}; return True or False")
-        if self._action in {"put", "move"} and value is False:
-            self._refuse(f"{self._action} returned False; raise an exception if it fails")
-        if self._action == "txn" and not (isinstance(value, list) and len(value) == len(self._argument)):
-            self._refuse(f"txn returned {value!r:.60}; return its steps, with the value of each read")
-        return None if self._action in {"put", "delete", "move"} else value
 
 
 def _find_last_traffic(effects: list[channel.Entry]) -> int:

@@ -29,7 +29,7 @@ from ..diagnostics import machine_of
 from ..late_work import LATE, LONG_WAIT, LONG_WAIT_NS
 from ..observed import RecordedCall
 from ..processes.output import format_for_trace
-from .nodes import ServiceNode, ServiceRun
+from .nodes import CurrentRun, ServiceNode
 
 CALL: Final = "property-call"
 TIMEOUT: Final = "property-timeout"
@@ -87,7 +87,7 @@ class Observer(ServiceNode):
     def __init__(
         self,
         context: Context,
-        current_run: Callable[[], ServiceRun],
+        current_run: CurrentRun,
         properties: Sequence[UserProperty],
         *,
         has_shared: bool,

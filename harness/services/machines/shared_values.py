@@ -8,14 +8,15 @@ no crash loses it.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
 from typing import Any, Final
 
 from ....histories.values import freeze, identity
 from ....impl.node import Context
 from ..diagnostics import MADE_SHARED
 from ..machine import MAKE_SHARED, ServiceCall
-from .nodes import ServiceClient, ServiceRun, SharedValue
+from .clients import ServiceClient
+from .nodes import CurrentRun
+from .run import SharedValue
 from .startup import CommandClient
 
 PROCEED: Final = "proceed"
@@ -24,7 +25,7 @@ PROCEED: Final = "proceed"
 class SharingClient(ServiceClient):
     """A client that sends each call to its process once the value for its key exists."""
 
-    def __init__(self, context: Context, current_run: Callable[[], ServiceRun], **options: Any) -> None:
+    def __init__(self, context: Context, current_run: CurrentRun, **options: Any) -> None:
         super().__init__(context, current_run, **options)
         self._held: ServiceCall | None = None
         self._invocation = 0

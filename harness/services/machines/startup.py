@@ -34,7 +34,9 @@ from ..processes.handles import MachineProcess
 from ..processes.output import format_failure, quote_lines
 from ..runtime.core.link import Boot
 from ..segments import Segment
-from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
+from .clients import ServiceClient, SuiteClient
+from .nodes import CurrentRun, ServiceNode
+from .run import ServiceRun
 
 POLL: Final = "startup"
 POLL_NS: Final = 10 * MS
@@ -71,7 +73,7 @@ class Runtime(Protocol):
 
 
 @dataclass(frozen=True, kw_only=True)
-class CommandRun(ServiceRun):
+class CommandRun(ServiceRun[ServiceNode]):
     """The run of a service that commands start.
 
     Attributes:
@@ -145,7 +147,7 @@ class CommandNode(ServiceNode):
     _current_run: Callable[[], CommandRun]
     _opened_ns: int | None = None
 
-    def __init__(self, context: Context, current_run: Callable[[], ServiceRun]) -> None:
+    def __init__(self, context: Context, current_run: CurrentRun) -> None:
         super().__init__(context, current_run)
         self._open_ports: set[int] = set()
         self._missed: set[str] = set()  # the left-out services that this process has tried to reach
@@ -285,7 +287,7 @@ class CommandNode(ServiceNode):
 class CommandClient(ServiceClient):
     """A client that sends nothing until the cluster is ready, and tells `ask` its process number."""
 
-    def __init__(self, context: Context, current_run: Callable[[], ServiceRun], **options: Any) -> None:
+    def __init__(self, context: Context, current_run: CurrentRun, **options: Any) -> None:
         super().__init__(context, current_run, **options)
         self._process_number = int(self.name[1:])
 
