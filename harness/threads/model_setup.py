@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 from dataclasses import replace
 from typing import Any
 
@@ -14,6 +13,7 @@ from ...histories.values import Map
 from ...specs.model import Model, model_name
 from ...specs.objects import MultiRegister
 from ...specs.objects.bank import Bank
+from ...usercode.signatures import is_async_callable
 from ..transactions import is_about_isolation
 from .caller import Program, needs_loop
 from .execution import Runner
@@ -57,8 +57,8 @@ def inspect_subject(
     runner.track_shared_state(creator, ())
     subject = make_subject(make, instance, model, calls, invoke)
     methods = [invoke, *(getattr(instance, each.name) for each in subject.bindings.values())]
-    is_async = creator.is_async or any(map(_is_async, filter(callable, methods)))
-    subject = replace(subject, is_async=is_async)
+    has_async_method = any(is_async_callable(each, follow_wrapped=True) for each in methods if callable(each))
+    subject = replace(subject, is_async=creator.is_async or has_async_method)
     if isinstance(model, Bank) and not model.initial():
         return replace(subject, model=model.with_initial(_read_balances(runner, subject)))
     return subject
@@ -76,11 +76,6 @@ def _read_balances(runner: Runner, subject: Subject) -> Map:
         f'read of a new {subject.name} must return the balances by account, such as {{"a": 10, "b": 5}}. '
         "Pass a factory that opens some accounts, or name another method with --call read=METHOD"
     )
-
-
-def _is_async(method: Any) -> bool:
-    """Return whether a method is a coroutine function, possibly behind a wrapper."""
-    return any(map(inspect.iscoroutinefunction, (method, inspect.unwrap(method), type(method).__call__)))
 
 
 def run_alone(testbed: Testbed, subject: Subject, *more: Program) -> CheckedRun:

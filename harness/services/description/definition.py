@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, TypeAlias
 
 from ....histories.errors import UsageError, no_such
-from ....usercode.signatures import signature_of
+from ....usercode.signatures import accepts_arguments, is_async_callable
 from ...commands.addresses import parse_addresses
 from ...commands.description import (
     OTHER_NODES,
@@ -215,7 +215,7 @@ class Service:
         self._check_client()
         self._check_shared()
         self._require("connect", "a function of (machine)", self.connect is None or _takes(self.connect, 1))
-        is_invariant = self.invariant is None or (_takes(self.invariant, 1) and not _is_async(self.invariant))
+        is_invariant = self.invariant is None or (_takes(self.invariant, 1) and not is_async_callable(self.invariant))
         self._require("invariant", "a sync function of (machine)", is_invariant)
         self._require("initial", "omitted if there is no model", self.model is not None or self.initial is None)
         is_model = isinstance(self.model, str | None) or _has(self.model, "actions", "initial", "step")
@@ -281,7 +281,7 @@ class Service:
         self._require("shared", "omitted unless there is a client function, and `always` or `eventually`", is_used)
         counts = (1, 2) if isinstance(self.start, ClusterDescription) else (2,)
         has_arguments = any(_takes(self.shared, each) for each in counts)
-        is_alike = has_arguments and _is_async(self.shared) == _is_async(self.perform)
+        is_alike = has_arguments and is_async_callable(self.shared) == is_async_callable(self.perform)
         self._require("shared", "a function with the arguments of the client function, and async if that is", is_alike)
 
     @classmethod
@@ -438,7 +438,7 @@ def definite_errors(service: Service) -> tuple[type[BaseException], ...]:
 
 def is_async(service: Service) -> bool:
     """Return whether the service's clients need an event loop."""
-    return _is_async(service.perform) or _is_async(service.connect)
+    return is_async_callable(service.perform) or is_async_callable(service.connect)
 
 
 def kills_clients(service: Service) -> bool:
@@ -490,10 +490,6 @@ def minority_size(nodes: int) -> int:
     return max(1, (nodes - 1) // 2)
 
 
-def _is_async(function: object) -> bool:
-    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
-
-
 def _is_list_of(values: object, is_valid: Callable[[object], bool]) -> bool:
     return isinstance(values, Collection) and all(map(is_valid, values))
 
@@ -511,13 +507,8 @@ def _takes_one(function: object) -> bool:
 
 
 def _takes(function: Any, arguments: int) -> bool:
-    try:
-        signature_of(function, follow_wrapped=False).bind(*range(arguments))
-    except TypeError:
-        return False
-    except ValueError:  # some built-in functions have no signature
-        return True
-    return not (inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function))
+    is_generator = inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function)
+    return not is_generator and accepts_arguments(function, arguments, follow_wrapped=False, if_unknown=True)
 
 
 def _is_json_object(value: Any) -> bool:
