@@ -8,7 +8,7 @@ judges 10,000 random histories of each workload that `upheld check` tells by its
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from itertools import combinations, permutations, product
+from itertools import combinations, compress, permutations, product
 from random import Random
 from typing import Any, Final
 
@@ -16,7 +16,7 @@ import pytest
 from sampling import until
 
 from upheld.checkers.assess import assess
-from upheld.checkers.verdict import Refuted
+from upheld.checkers.verdict import Anomaly, Refuted
 from upheld.histories.event import PHASES, Event, Kind
 from upheld.histories.history import Header, History
 from upheld.histories.notation import render
@@ -122,6 +122,26 @@ def answer(rng: Random, allowed: Any, asked: Any) -> Any:
     return rng.choice(allowed)
 
 
+def without_reads_from_others(story: History, whole: History, anomaly: Anomaly) -> History:
+    """Drop the reads of values that only other transactions wrote. An explanation of a cycle just cites those writes."""
+
+    def written(history: History) -> set[Any]:
+        return {(key, value) for each in history.operations for word, key, value in each.argument if word == "w"}
+
+    foreign = written(whole) - written(story)
+    on_cycle = {edge.before for edge in anomaly.edges or ()}
+    kept = {}
+    for each in story.operations:
+        results = each.result if each.outcome is Kind.OK else each.argument
+        kept[each.invocation] = kept[each.completion] = [step[1:] not in foreign for step in results]
+        for _, key, value in results:
+            if (key, value) in foreign and each.invocation in on_cycle:
+                assert f'w("{key}", {value}) of process' in str(anomaly), anomaly
+    return History.of_events(
+        [event(each.process, each.kind, each.action, [*compress(each.value, kept[each.index])]) for each in story]
+    )
+
+
 def proves_itself(history: History, **asked: Any) -> bool:
     """Whether a history is refuted; then its story and its counter-example are, too."""
     verdict = assess(history, **asked).verdict
@@ -130,10 +150,10 @@ def proves_itself(history: History, **asked: Any) -> bool:
     anomaly = verdict.anomaly
     assert anomaly.history is not None
     told = {index for each in anomaly.operations for index in (each.invocation, each.completion)}
-    for alone in (
-        history.filter(lambda event: event.index in told or event.process == PHASES),
-        anomaly.history,
-    ):
+    story = history.filter(lambda event: event.index in told or event.process == PHASES)
+    if verdict.checker == "isolation" and "txn" in history.columns.actions:
+        story = without_reads_from_others(story, history, anomaly)
+    for alone in (story, anomaly.history):
         again = assess(alone, **asked).verdict
         shown = f"{render(history)}\n{anomaly}\n{render(alone)}\n{again}"
         assert isinstance(again, Refuted), shown

@@ -92,8 +92,9 @@ class Counterexample:
 
     def unlisted_writes(self, read: int) -> list[tuple[Step, int]]:
         """Return the writes of other transactions that a read shows, each with the number of its transaction."""
-        owner = self._whole.owner
-        sources = (each for each in self._whole.sources_of(self.origin[read]) if each != UNWRITTEN)
+        owner, step = self._whole.owner, self.origin[read]
+        table = self.encoding.table if self._whole.kind[step] == SKIPPED else self._whole  # it has several candidates
+        sources = (each for each in table.sources_of(step) if each != UNWRITTEN)
         return [
             (self.encoding.recorded(each), int(owner[each])) for each in sources if owner[each] not in self._numbers
         ]

@@ -91,7 +91,8 @@ class PaxosTruth(Truth):
             if slot not in node.snapshot:  # an acceptance of a ballot can stand for its promise
                 self.require("acceptors_durable", max([node.promise_for(slot), *accepted]) >= ballot)
         for slot, ballot in self.bounds[node.name]:
-            self.require("promises_kept", slot != ALL_SLOTS or node.promised.get(slot, FIRST_BALLOT) >= ballot)
+            if slot in (ALL_SLOTS, None):  # the only slot of a single decree stands for all
+                self.require("promises_kept", node.promised.get(ALL_SLOTS, FIRST_BALLOT) >= ballot)
         self.bounds[node.name].add((ALL_SLOTS, node.promised.get(ALL_SLOTS, FIRST_BALLOT)))
         for slot, votes in self.votes.items():
             ballots = [ballot for (ballot, _), voters in votes.items() if node.name in voters]
