@@ -57,7 +57,7 @@ def find_reports(view: OperationView, model: Model[Any]) -> tuple[Model[Any], li
         rows, result = constant
         is_partial = bool((view.has_action(action) & view.is_ok & ~rows).any())
         if isinstance(model, ElementSet):
-            if not adds_only_new_elements(view, model):
+            if type(model) is not ElementSet or not adds_only_new_elements(view, model):
                 reporting = model.reporting_changes()
                 reports.append(Report(action, rows, bool(result), "says whether the set changed"))
         elif action == "delete" and isinstance(model, KeyValue) and isinstance(reporting, KeyValue):

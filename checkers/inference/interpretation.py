@@ -82,7 +82,7 @@ def infer(
     Args:
         history: The recorded history.
         model: The model or named checker, if the user chose one; otherwise the header or the operations determine it.
-            A user's own model receives the history unchanged, except for `actions`.
+            A user's own model receives the history unchanged, except for `actions` and the results of a set's updates.
         actions: The standard name of each recorded action that the user has mapped, or `ignore` to set it aside.
         for_convergence: Whether only convergence will be checked. Replicated lists and maps then need no model.
         for_weaker_models: Whether consistency models other than linearizability will be checked.
@@ -109,6 +109,11 @@ def infer(
     if versioned is not None and not (for_convergence and resolved is None):
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     if resolved is not None and type(resolved) not in MODELS.values():
+        if isinstance(resolved, ElementSet) and type(resolved).accepts is ElementSet.accepts:  # it ignores results
+            own = _interpret_set(view, resolved)
+            resolved = own.model or resolved
+            if not for_convergence:
+                _account_for_constant_results(view, own, for_weaker_models=for_weaker_models)
         return InferenceResult(
             history=view.history(), model=resolved, name=model_name(resolved), coverage=view.coverage()
         )

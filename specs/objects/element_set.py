@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from copy import copy
 from functools import cached_property
 from typing import Any, ClassVar, Final, TypeAlias
 
@@ -58,26 +59,31 @@ class ElementSet(BuiltinModel):
         self._all_elements: list[str] | None = None
 
     def with_initial(self, value: Value) -> ElementSet:
-        return ElementSet(value, reports_changes=self._reports_changes) if isinstance(self._initial, Missing) else self
+        return self._with(_initial=normalize_numbers(value)) if isinstance(self._initial, Missing) else self
 
     def reporting_changes(self) -> ElementSet:
         """Return the same set, in which `add` and `remove` return whether they changed it."""
-        return ElementSet(self._initial, reports_changes=True)
+        return self._with(_reports_changes=True)
+
+    def _with(self, **attributes: Any) -> ElementSet:
+        """Return a modified copy that is set up for no history. It keeps the rules of a subclass."""
+        model = copy(self)
+        vars(model).update({"_is_per_element": False, "_all_elements": None} | attributes)
+        vars(model).pop("_initial_state", None)
+        return model
 
     def for_history(self, history: History) -> ElementSet:
         """Treat each element as an independent object if the history never reads the whole set."""
-        model = ElementSet(self._initial, reports_changes=self._reports_changes)
-        model._is_per_element = not history.columns.has_action({"read"}).any()
+        if type(self).step is not ElementSet.step or type(self).accepts is not ElementSet.accepts:
+            return self  # the rules of a subclass may relate the elements
         columns = history.columns
+        if not columns.has_action({"read"}).any():
+            return self._with(_is_per_element=True, _all_elements=sorted(self.initial()))
         added = np.flatnonzero(np.bincount(columns.value[columns.has_action({"add"})] - ABSENT)) + ABSENT
-        if model._is_per_element or len(added) <= TOUCHED_MAX:
-            elements = (
-                ()
-                if model._is_per_element
-                else (None if code == ABSENT else columns.values[code] for code in added.tolist())
-            )
-            model._all_elements = sorted({*map(to_json, elements), *self.initial()})
-        return model
+        if len(added) > TOUCHED_MAX:
+            return self._with()
+        elements = (None if code == ABSENT else columns.values[code] for code in added.tolist())
+        return self._with(_all_elements=sorted({*map(to_json, elements), *self.initial()}))
 
     def shard(self, call: Call) -> Value:
         return (call.key, call.argument) if self._is_per_element else call.key

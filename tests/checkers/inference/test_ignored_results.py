@@ -6,7 +6,7 @@ from shorthand import history
 from upheld import Refuted, Undecided, Upheld, check_consistency, check_linearizability
 from upheld.checkers.inference import readings
 from upheld.checkers.invariants import GrowOnly
-from upheld.specs.objects import FencedMutex
+from upheld.specs.objects import ElementSet, FencedMutex
 
 PUT = '0 put x: "a" -> x: null;'
 ADDED_TWICE = '0 add a -> true; 1 add a -> true; 1 read -> ["a"]'
@@ -203,3 +203,31 @@ def test_increments_that_all_return_one_name_the_option_that_checks_them(read):
     assert isinstance(verdict, Undecided)
     assert "--actions increment=increment-and-get" in str(verdict)
     assert isinstance(check_linearizability(recorded, actions={"increment": "increment-and-get"}), Refuted)
+
+
+class OwnSet(ElementSet):
+    """A subclass without rules of its own."""
+
+
+class SetOfOne(ElementSet):
+    """A set that refuses a second element."""
+
+    def step(self, state, call):
+        return [(state, False)] if call.action == "add" and state else super().step(state, call)
+
+
+@pytest.mark.parametrize(
+    ("text", "model", "expected"),
+    [
+        pytest.param(ADDED_TWICE, OwnSet, Undecided, id="added twice"),
+        pytest.param('0 add a -> true; 1 add b -> true; 1 read -> ["a","b"]', OwnSet, Upheld, id="distinct adds"),
+        pytest.param('0 add a -> true; 1 add a -> false; 1 read -> ["a"]', OwnSet, Upheld, id="right flags"),
+        pytest.param('0 add a -> false; 1 add a -> true; 1 read -> ["a"]', OwnSet, Refuted, id="wrong flags"),
+        pytest.param('0 add a -> OK; 1 add a -> ERR; 1 read -> ["a"]', OwnSet, Undecided, id="an error"),
+        pytest.param("0 add a -> true; 1 add b -> false; 1 contains b -> false", SetOfOne, Upheld, id="own rule kept"),
+        pytest.param("0 add a -> ; 1 add b -> ; 1 contains b -> true", SetOfOne, Refuted, id="own rule broken"),
+        pytest.param("0 add a -> true; 1 add b -> true; 1 contains a -> true", SetOfOne, Undecided, id="own report"),
+    ],
+)
+def test_a_subclass_of_the_set_has_its_results_and_its_own_rules_checked(text, model, expected):
+    assert isinstance(check_linearizability(history(text), model()), expected)
