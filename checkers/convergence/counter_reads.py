@@ -4,23 +4,25 @@ A read may miss any addition, so it returns the sum of some of those that were i
 acknowledged ones cannot produce that sum, indeterminate ones have taken effect, and the final reads must count them.
 
 Cost: O(n log n) for the bounds on the sums. Finding which indeterminate additions took effect is a subset sum problem,
-and is limited to `SEARCH_STEPS_MAX` steps for each counter.
+and is limited to `SEARCH_STEPS_MAX` steps for each counter. Reads that are not decided by then are unchecked.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import accumulate, product
-from math import prod
+from functools import partial
+from itertools import accumulate
 from typing import Final, NamedTuple
+
+from msgspec import structs
 
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity
-from ..grouping import by_key, group_by
+from ..grouping import by_key
 from ..minimal import with_non_client_events
 from ..subset_sums import SubsetSums
 from ..verdict import Anomaly
@@ -32,7 +34,10 @@ from .uncovered import account_for_reads
 __all__ = ["CounterReads"]
 
 SEARCH_STEPS_MAX: Final = 100_000
-"""The limit on the choices of indeterminate additions, and on the operations that are replayed for those choices."""
+"""The limit on the operations that are replayed for the choices of indeterminate additions."""
+
+CHOICES_MIN: Final = 16
+"""The number of choices that are tried however long the history is."""
 
 
 class _Loss(NamedTuple):
@@ -83,7 +88,8 @@ class CounterReads:
     def entries(self) -> list[CoverageEntry]:
         """Return an entry for the reads that `find_violation` could not examine in full."""
         reason = "compared only with the smallest and the largest sums, because too many are possible"
-        return account_for_reads("bounded-reads", [*self._bounded.values()], reason, self._history)
+        entries = account_for_reads("bounded-reads", [*self._bounded.values()], reason, self._history)
+        return [structs.replace(each, treatment="unchecked", remedy="add smaller amounts") for each in entries]
 
     def _amount(self, update: Operation) -> int:
         return self._signs[update.action] * (update.argument if isinstance(update.argument, int) else 1)
@@ -164,7 +170,7 @@ class CounterReads:
         telling = [
             (read, (sums.minimum, sums.maximum))
             for read, sums in self._sums(reads if optional else (), certain)
-            if sums.allows(self._total(read)) is False
+            if not sums.allows(self._total(read))
         ]
         if not telling:
             return None
@@ -191,48 +197,54 @@ class CounterReads:
             due = [each for each in late if each.precedes(final)]
             undue = [each for each in optional if not each.precedes(final) and not final.precedes(each)]
             rest = total - base - sum(map(self._amount, due))
-            explains = self._search([*certain, *due], undue, rest, SEARCH_STEPS_MAX // len(cases))
-            if explains is None:
+            search = partial(self._search, [*certain, *due], undue, rest, SEARCH_STEPS_MAX // len(cases))
+            is_explained = search(witnesses[:count])
+            if is_explained is None:
                 self._bounded |= {each.invocation: each for each in witnesses[:count]}
-            elif not explains(witnesses[:count]):
-                return _Loss(
-                    final,
-                    next(
-                        ([each] for each in witnesses[:count][-LISTED_MAX:] if not explains([each])), witnesses[:count]
-                    ),
-                )
+            elif not is_explained:
+                alone = ([each] for each in witnesses[:count][-LISTED_MAX:] if search([each]) is False)
+                return _Loss(final, next(alone, witnesses[:count]))
         return None
 
     def _search(
-        self, certain: Sequence[Operation], optional: Sequence[Operation], total: int, steps_max: int
-    ) -> Callable[[Sequence[Operation]], bool] | None:
-        """Return a test of whether some optional additions that sum to `total` explain reads, or None if that is too slow.
+        self,
+        certain: Sequence[Operation],
+        optional: Sequence[Operation],
+        total: int,
+        steps_max: int,
+        reads: Sequence[Operation],
+    ) -> bool | None:
+        """Return whether some optional additions that sum to `total` explain the reads, or None if that is too slow.
 
-        Among additions of the same amount, the earliest explain the most, so only their number is chosen.
+        Among additions of the same amount, the earliest explain the most. So a choice is the first omitted addition of
+        each amount. The search is depth-first, and omits additions as late as it can.
         """
-        groups = group_by(optional, self._amount)
-        groups.pop(0, None)
-        if prod(len(each) + 1 for each in groups.values()) > steps_max:
-            return None
-        choices = [
-            numbers
-            for numbers in product(*(range(len(each) + 1) for each in groups.values()))
-            if sum(amount * number for amount, number in zip(groups, numbers, strict=True)) == total
-        ]
-        if len(choices) > 1 and len(choices) * (len(certain) + len(optional)) > steps_max:
-            return None
-
-        def explains(reads: Sequence[Operation]) -> bool:
-            for numbers in choices:
-                chosen = (
-                    each for group, number in zip(groups.values(), numbers, strict=True) for each in group[:number]
-                )
-                updates = sorted((*certain, *chosen), key=lambda each: each.began)
-                if all(sums.allows(self._total(read)) is not False for read, sums in self._sums(reads, updates)):
-                    return True
-            return False
-
-        return explains
+        optional = sorted(filter(self._amount, optional), key=lambda each: each.began)
+        amounts = [*map(self._amount, optional)]
+        later = [*accumulate(amounts[::-1], lambda sums, each: sums.with_optional([each]), initial=SubsetSums())][::-1]
+        replay_steps = len(certain) + len(optional)
+        steps = max(steps_max, CHOICES_MIN * replay_steps)
+        stack: list[tuple[int, int, dict[int, int]]] = [(0, total, {})]
+        is_exact = True
+        while stack and steps > 0:
+            at, rest, omitted = stack.pop()
+            steps -= 1
+            if later[at].allows(rest) is False:
+                continue
+            if at < len(amounts):
+                is_open = amounts[at] not in omitted
+                stack.append((at + 1, rest, omitted | {amounts[at]: at} if is_open else omitted))
+                if is_open:
+                    stack.append((at + 1, rest - amounts[at], omitted))
+                continue
+            steps -= replay_steps
+            chosen = (each for index, each in enumerate(optional) if index < omitted.get(amounts[index], at))
+            updates = sorted((*certain, *chosen), key=lambda each: each.began)
+            answers = {sums.allows(self._total(read)) for read, sums in self._sums(reads, updates)}
+            if answers == {True}:
+                return True
+            is_exact &= False in answers
+        return False if is_exact and not stack else None
 
     def _explain(
         self, kind: str, headline: str, updates: Sequence[Operation], reads: Sequence[Operation], extent: str

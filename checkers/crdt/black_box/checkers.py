@@ -56,12 +56,14 @@ class _Result(NamedTuple):
         checks: The number of checks that could have failed.
         vacuous: Why there were none, if the checker's usual reason does not apply.
         policies: The policies that explain the run, if the kind has several.
+        undecided_reason: Why the check was not exact, or "".
     """
 
     anomaly: Anomaly | None
     checks: int
     vacuous: str = ""
     policies: tuple[str, ...] = ()
+    undecided_reason: str = ""
 
 
 @dataclass(frozen=True)
@@ -95,9 +97,12 @@ class _KindChecker:
         Raises:
             MalformedHistory: If the notes do not describe edits of this kind.
         """
-        run, kind = read_run(evidence.trace), _KINDS[self.kind]
-        anomaly = _check_types(run, kind)
-        result = _Result(anomaly, 1) if anomaly else self._check(kind(run, self.policy))
+        run = read_run(evidence.trace)
+        if anomaly := _check_types(run, _KINDS[self.kind]):
+            result = _Result(anomaly, 1)
+        else:
+            kind = _KINDS[self.kind](run, self.policy)
+            result = self._check(kind)._replace(undecided_reason=kind.undecided_reason)
         return _verdict(run, result, checker=self.name, model=self.kind, method=self.method, vacuous=self.vacuous)
 
     def _check(self, kind: Kind) -> _Result:
@@ -194,7 +199,7 @@ def _verdict(run: Run, result: _Result, *, vacuous: str, **about: str) -> Verdic
         evidence["fitting_policies"] = result.policies
     return conclude(
         result.anomaly,
-        undecided_reason="",
+        undecided_reason=result.undecided_reason,
         vacuous="" if result.checks else result.vacuous or vacuous,
         operations=len(run.edits),
         evidence=evidence,

@@ -66,11 +66,14 @@ class Counter(Kind):
         """Return None, because increments commute."""
 
     def _is_subset_sum(self, target: float, updates: int) -> bool:
-        """Return whether some of the increments add up to `target`. With too many sums, only their range is checked."""
+        """Return whether some of the increments add up to `target`. With too many sums, the check is undecided."""
         if not target:
             return True
         sums = SubsetSums().with_optional(self._amounts[index] for index in ascending(updates))
-        return target == int(target) and sums.allows(int(target)) is not False
+        is_sum = target == int(target) and sums.allows(int(target))
+        if is_sum is None:
+            self.undecided_reason = "the increments that may be held back have too many sums; add smaller amounts"
+        return is_sum is not False
 
     def _wrong_sum(self, read: Read, total: int, previous: Read | None) -> Anomaly:
         optional = [self._amounts[index] for index in ascending(read.uncertain)]

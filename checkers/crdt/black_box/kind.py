@@ -21,6 +21,7 @@ class Kind(ABC):
         has_repeats: Whether edits wrote equal values, so that a value does not identify its edit. Then
             `check_exactly_once` is weaker, and `check_conflicts` does not apply.
         fitting_policies: The policies that explain the run, if `check_conflicts` chooses among several.
+        undecided_reason: Why a check that found no violation was not exact, or "".
     """
 
     types: ClassVar[tuple[type, ...]]
@@ -35,6 +36,7 @@ class Kind(ABC):
         self.policy = policy
         self.has_repeats = False
         self.fitting_policies: list[str] = []
+        self.undecided_reason = ""
 
     @classmethod
     def is_value(cls, value: Value) -> bool:

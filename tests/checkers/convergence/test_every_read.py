@@ -161,7 +161,26 @@ def test_counters_follow_the_definition(size) -> None:
             assert isinstance(visibility(build(text + later)), Upheld if is_valid else Refuted), text + later
 
 
-POWERS = [3**power for power in range(15)]
+@pytest.mark.parametrize("kind", ["+", pytest.param("?", marks=pytest.mark.slow)])
+def test_a_read_among_too_many_sums_is_not_upheld_on_bounds(kind: str) -> None:
+    powers = [3**power for power in range(15)]  # no sum of these is 5
+    text = " ".join(f"{kind}{each}" for each in powers) + f" r5 f{sum(powers)}"
+    for verdict in (visibility(build(text)), FinalSums().check(build(text.replace("f", "| r")))):
+        assert verdict_name(verdict) == "undecided" or verdict.coverage.unchecked
+    assert "--accept bounded-reads" in assess(build(text), consistency=VISIBILITY).verdict.reason
+
+
+@pytest.mark.parametrize("amounts", [(1, 1), (1, 5), (-5, 5), (1, 100)], ids=str)
+def test_a_correct_counter_with_many_timeouts_is_upheld(amounts: tuple[int, int], seeds) -> None:
+    for seed in seeds(3):
+        rng = random.Random(seed)
+        steps, total, share = ["+1"], 1, rng.choice((0.1, 0.5, 0.97))
+        for _ in range(150):
+            kind, amount = rng.choice("+?"), rng.randint(*amounts)
+            total += amount * (kind == "+" or rng.random() < share)
+            steps += [f"{kind}{amount}", f"r{total}"]
+        verdict = assess(build(" ".join(steps) + f" f{total}"), consistency=VISIBILITY).verdict
+        assert isinstance(verdict, Upheld), (seed, verdict)
 
 
 @pytest.mark.parametrize(
@@ -170,7 +189,6 @@ POWERS = [3**power for power in range(15)]
         (build("+1 rnull f[1]", nil_read="unknown"), {}, "null-reads"),
         (build("+1 r[1,9] f[1,9]"), {"outside": "start"}, "reads"),
         (build("+1 r7 f1", "write"), {"outside": "start"}, "earlier-reads"),
-        (build(" ".join(f"+{each}" for each in POWERS) + f" r4 f{sum(POWERS)}"), {}, "bounded-reads"),
     ],
     ids=lambda each: each if isinstance(each, str) else "",
 )

@@ -49,6 +49,7 @@ def outcome(checker, kind, script):
 
 
 TWO_ADDS = "a add 1 -> 1; a add 2 -> 3; "
+POWERS = "".join(f"a add {3**power} -> {3 ** (power + 1) // 2}; " for power in range(16))
 TWO_PUTS = 'a put "x" 1 -> {"x":1}; b gets 1 -> {"x":1}; a put "y" 2 -> {"x":1,"y":2}; a put "x" 3 -> {"x":3,"y":2}; '
 TYPED = 'a insert 0 "x" -> "x"; a insert 1 "y" -> "xy"; '
 DELETED = TYPED + 'a delete 0 1 -> "y"; '
@@ -77,6 +78,7 @@ CASES = {
     "a whole transaction": (ExactlyOnce, "counter", TRANSACTION + "b gets 1 -> 3", "upheld"),
     "part of a transaction": (ExactlyOnce, "counter", TRANSACTION + "b gets 1 -> 2", "wrong-sum"),
     "part of a local transaction": (LocalEffect, "counter", "a add 1; a also add 2 1 -> 2", "wrong-local-effect"),
+    "too many sums": (ExactlyOnce, "counter", POWERS + "b gets 16 -> 5", "undecided"),
     "held back": (ExactlyOnce, "counter", TWO_ADDS + "b gets 2 -> 0; b gets 1 -> 3", "upheld"),
     "shown at once": (ExactlyOnce, "counter", TWO_ADDS + "b gets 2 -> 2", "upheld"),
     "carries its past": (ExactlyOnce, "counter", TWO_ADDS + "b gets 2 -> 3", "upheld"),
