@@ -21,28 +21,37 @@ class StateMachineSafety(RaftProperty):
     """State machine safety: no two entries are applied at one index (Ongaro and Ousterhout, section 5.4.3).
 
     This covers different nodes and one node over time. Entries of different terms differ, even if one is a no-op. Within
-    a term, the command None may stand for a skipped duplicate, so it matches any command. A term of None matches any term.
+    a term, the command None may stand for a skipped duplicate, so it matches any command.
+
+    A term of None, which the log interface notes, matches any term. That interface notes the command of a duplicate, so
+    the command None is then a no-op, unless the node repeats an index.
     """
 
     name = "state-machine-safety"
     required_notes = ("applied",)
-    observed_notes = frozenset(required_notes)
+    observed_notes = frozenset({"applied", "log_store_loaded"})
 
     def _begin(self) -> None:
+        self._reached: dict[str, int] = {}
         self._first_with_term: dict[int, Note] = {}
         self._first_with_command: dict[int, Note] = {}
 
     def observe(self, note: Note, /) -> Anomaly | None:
-        if note.kind != "applied":
+        if note.kind not in self.observed_notes:
             return None
         index = number(note, "index")
+        reached = self._reached.get(note.node, 0)
+        self._reached[note.node] = max(index, reached)
+        if note.kind != "applied":
+            return None
         if note.facts[1] is not None:
             first = self._first_with_term.setdefault(index, note)
             if first.facts[1] != note.facts[1]:
                 return _explain_two_entries(first, note)
-        if note.fact("command") is None:
+        if note.fact("command") is not None:
+            self.checked += 1
+        elif note.facts[1] is not None or index <= reached:
             return None
-        self.checked += 1
         first = self._first_with_command.setdefault(index, note)
         if first is note or all(map(is_same, first.facts[2:], note.facts[2:])):
             return None
