@@ -14,9 +14,10 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import inf
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import Any, Final, Literal
 
 from msgspec import structs
+lazy import networkx as nx
 
 from ..histories.coverage import CoverageEntry
 from ..histories.errors import MalformedHistory, UsageError, input_error
@@ -55,10 +56,14 @@ from .linearizability.portfolio import implied_invariant, invariant_may_be_short
 from .reads_from.relation import Outside
 from .uncertain_times import account_for_times, logger_entry, may_start_earlier, with_earlier_starts
 from .verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, undecided_on
+lazy from . import convergence_advice as advice
 lazy from .closing import close_explanations  # only a refutation needs it
-
-if TYPE_CHECKING:
-    import networkx as nx
+lazy from .convergence.decision import decide
+lazy from .convergence.final_reads import mark_settled_reads, with_final_actions
+lazy from .convergence.overwrites import find_lost_overwrite
+lazy from .reordered_writes import find_reordered_writes
+lazy from .versioned.options import check_with_options
+lazy from .weakest import find_weakest_violated, weakest_known_violated
 
 MODELS_RECHECKED_MAX: Final = 8
 """The number of requested models whose verdicts are checked again with another initial state."""
@@ -159,7 +164,6 @@ def _complete_convergence(assessment: Assessment, history: History, marked: Hist
     is_open = question.consistency is None and may_have_finals and not isinstance(assessment.verdict, Upheld)
     if not any(asked) and not is_open:
         return
-    from . import convergence_advice as advice  # noqa: PLC0415  # most checks are not about convergence
 
     def assess_again(other: Question) -> Assessment:
         return _Assessor(history, other).run()
@@ -438,8 +442,6 @@ class _Assessor:
     def _decide(self) -> None:
         question = self.question
         if self.inferred.checker is not None and self.inferred.name.startswith("versioned-"):
-            from .versioned.options import check_with_options  # noqa: PLC0415  # rarely needed
-
             verdict = check_with_options(
                 self.inferred.checker,
                 self.history,
@@ -495,8 +497,6 @@ class _Assessor:
 
     def _decide_convergence(self) -> None:
         """Decide the convergence of a list or map, with what inference found out about it."""
-        from .convergence.decision import decide  # noqa: PLC0415  # most checks are not about convergence
-
         ids, edits = family("eventual"), self.inferred.edits
         if self.inferred.problem:
             unclear = undecided_on(self.history, self.inferred.problem, checker="convergence")
@@ -511,12 +511,8 @@ class _Assessor:
             if not isinstance(verdict, Upheld):
                 continue
             if _is_convergence(name):
-                from .convergence.overwrites import find_lost_overwrite  # noqa: PLC0415  # rarely needed
-
                 entry = find_lost_overwrite(self.history, verdict)
             else:
-                from .reordered_writes import find_reordered_writes  # noqa: PLC0415  # rarely needed
-
                 entry = find_reordered_writes(self.models, name, verdict)
             if entry is not None:
                 self.models.found[name] = replace(verdict, coverage=verdict.coverage.with_entries([entry]))
@@ -548,8 +544,6 @@ class _Assessor:
             return  # the anomaly is already that of a weakest level
         if self.is_start_in_doubt or any(entry.ambiguous_events for entry in verdict.coverage.unchecked):
             return  # they may explain another violation
-        from .weakest import find_weakest_violated, weakest_known_violated  # noqa: PLC0415  # only for a refutation
-
         assessment.also_violated = (
             weakest_known_violated(self.models, question.ids)
             if question.frontier or question.consistency is not None
@@ -721,8 +715,6 @@ def _with_final_marks(history: History, question: Question) -> History:
     """Return the history with a marker field on the reads that are final by their action or by the settling time."""
     if question.settle_ns is None and not any("final" in action.lower() for action in history.columns.actions):
         return history
-    from .convergence.final_reads import mark_settled_reads, with_final_actions  # noqa: PLC0415  # rarely needed
-
     if isinstance(question.model, str | None):  # a user's own model gets its actions as recorded
         history = with_final_actions(history)
     if question.settle_ns is None:

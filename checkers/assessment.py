@@ -6,6 +6,8 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Final, Literal, cast
 
+lazy import networkx as nx
+
 from ..histories.coverage import Coverage
 from ..histories.errors import UsageError, no_such
 from ..histories.header import REQUIRED_CONSISTENCY, Header
@@ -22,10 +24,9 @@ from .inference.named_checkers import NAMED_CHECKERS, SET_CHECKERS
 from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
+lazy from .register_graph import build_graph
 
-if TYPE_CHECKING:
-    import networkx as nx
-
+if TYPE_CHECKING:  # `dataclass` would resolve a lazy name that begins the type of a field
     from .weakest import ViolatedModel
 
 TWO_READINGS: Final = ("eventual.visibility", "session.read-your-writes", "session.monotonic-reads")
@@ -214,8 +215,6 @@ class Assessment:
 
     def dependency_graph(self) -> nx.MultiDiGraph[int]:
         """Return the graph that `upheld.dependency_graph` describes, or raise `UsageError` if the history has none."""
-        from .register_graph import build_graph  # noqa: PLC0415  # networkx is slow to import
-
         if self.models.isolation is not None:
             return self.models.isolation.graph()
         model = self.about.model

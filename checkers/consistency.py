@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from importlib import import_module
 from itertools import groupby
-from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
+from typing import Any, Final, Literal, NamedTuple
 
 from ..histories.columnar.columns import distinct_codes
 from ..histories.coverage import CoverageEntry
@@ -27,10 +27,9 @@ from .linearizability import LinearizabilityCheck
 from .linearizability.observed import effects_of
 from .reads_from.relation import READS, WRITES, Outside
 from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
-
-if TYPE_CHECKING:
-    from .isolation.decision import IsolationCheck
-    from .visibility.stage import SearchStage
+lazy from .isolation.decision import IsolationCheck
+lazy from .visibility.interpretation import reads_single_values
+lazy from .visibility.stage import SearchStage
 
 __all__ = ["BOUNDS", "LINEARIZABLE", "READS_AND_WRITES", "UPDATES", "ConsistencyCheck", "ModelVerdict", "actions_of"]
 
@@ -282,8 +281,6 @@ class ConsistencyCheck:
         """The check of isolation levels, or None if the operations are not transactions."""
         if self.problem or actions_of(self.history) != {"txn"}:
             return None
-        from .isolation.decision import IsolationCheck  # noqa: PLC0415  # only transactions need it
-
         initial = getattr(self.model, "cells_start", None)  # a model's own initial value overrides the header's
         history = self.history if initial is None else with_initial_value(self.history, initial)
         return IsolationCheck(history, self.outside, self.engine, self.steps_max)
@@ -349,14 +346,10 @@ class ConsistencyCheck:
 
     @cached_property
     def _reads_single_values(self) -> bool:
-        from .visibility.interpretation import reads_single_values  # noqa: PLC0415  # most histories do not need it
-
         return reads_single_values(self.history, self.model)
 
     @cached_property
     def _stage(self) -> SearchStage:
-        from .visibility.stage import SearchStage  # noqa: PLC0415  # most histories do not need it
-
         return SearchStage(
             self.history,
             self.model,

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
-if TYPE_CHECKING:
-    import networkx as nx
+lazy import networkx as nx
 
 V = TypeVar("V", bound=Hashable)
 
@@ -23,8 +22,6 @@ class Edge(NamedTuple):
 
 def anomaly_graph(edges: Iterable[Edge]) -> nx.MultiDiGraph[Any]:
     """Return the networkx graph for `Anomaly.graph`."""
-    import networkx as nx  # noqa: PLC0415  # slow to import, and rarely needed
-
     graph: nx.MultiDiGraph[Any] = nx.MultiDiGraph()
     for before, after, kind, reason in edges:
         attributes: dict[str, Any] = {"kind": kind} if kind else {}

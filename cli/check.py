@@ -6,7 +6,9 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any, Final
+
+lazy from rich.console import RenderableType
 
 from ..histories.errors import MalformedHistory, UpheldError, UsageError
 from ..histories.sizes import parse_size
@@ -32,14 +34,31 @@ from .reading import Reading, suggest_parse_function
 from .resolving import resolve_run
 from .startup import start_quickly
 from .status import Status
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-
-    from ..checkers.assessment import Assessment, Question
-    from ..harness.world import SavedRun
-    from ..histories.event import Process
-    from ..histories.history import History
+lazy from ..checkers.assess import assess
+lazy from ..checkers.assessment import Assessment, Question, required_entries, with_required_consistency
+lazy from ..checkers.dot import to_dot
+lazy from ..checkers.verdict import Refuted, describe, most_severe_name
+lazy from ..claims.deciding import decide_claims
+lazy from ..harness.world import SavedRun
+lazy from ..histories.event import Process
+lazy from ..histories.history import History
+lazy from ..histories.io.sinks import write_pieces
+lazy from ..histories.loading.directories import find_histories, is_saved_run, jepsen_result
+lazy from ..reports.coverage import render_coverage
+lazy from ..reports.text import Passage, StyledLine, unwrapped
+lazy from ..reports.verdicts import (
+    refuted_variant_notes,
+    render_also_violated,
+    render_frontier,
+    render_jepsen_result,
+    render_levels,
+    render_totals,
+    render_verdict,
+    render_verdict_briefly,
+)
+lazy from .claim_verdicts import describe_for_check, with_other_refutations
+lazy from .following import follow_file
+lazy from .rechecking import recheck
 
 
 def check(
@@ -83,8 +102,6 @@ def check(
     `latest`). They are decided from the history and the nodes' notes. Only `upheld replay` can decide your own claim.
     """
     start_quickly()
-    from ..checkers.assessment import Question
-
     if any(re.match(r"(?i)(jdbc:)?(postgres(ql)?|mysql|mariadb|sqlite)(\+\w+)?://", name) for name in histories):
         raise UsageError("`upheld check` reads recorded histories; to test a database, run `upheld sql URL`")
     question = Question(
@@ -140,7 +157,7 @@ class _Session:
 
     output: Output
     reading: Reading
-    question: Question
+    question: Final[Question]  # `dataclass` resolves the first name, which must not be lazy
     given: Mapping[str, Any]
     store: Path
     results: list[dict[str, Any]] = field(default_factory=list)
@@ -185,8 +202,6 @@ class _Session:
 
     def _expand(self, path: str) -> list[str]:
         """Return `path`, or every history below it if it is a directory, and record the files that were skipped."""
-        from ..histories.loading.directories import find_histories
-
         if not Path(path).is_dir():
             return [path]
         skipped: list[Path] = []
@@ -209,9 +224,6 @@ class _Session:
 
     def check(self, path: str, *, is_in_folder: bool, joined: list[str] | None = None) -> None:
         """Read and check one history, and record its verdicts before printing them. It may consist of `joined` files."""
-        from ..checkers.assess import assess
-        from ..checkers.assessment import with_required_consistency
-
         question = self.question
         if self.is_batch and not self.details and not self.output.json:
             question = replace(question, is_summary=True, weakest=False)
@@ -247,9 +259,6 @@ class _Session:
             self.output.print_note("these options check only the history; omit them to decide the file's claims")
         if self.is_overridden or not (names or run or history.kept):
             return []
-        from ..claims.deciding import decide_claims
-        from .claim_verdicts import describe_for_check, with_other_refutations
-
         decisions = decide_claims(history, run, names, timeout_s=question.timeout_s)
         if run is not None and all(each.claim is None for each in decisions):
             if decisions and not self.is_batch:
@@ -261,17 +270,12 @@ class _Session:
         return verdicts if run else with_other_refutations(verdicts, decisions, history, question)
 
     def _recheck(self, run: SavedRun, history: History) -> Assessment | list[dict[str, Any]]:
-        from .rechecking import recheck
-
         if self.question.accept:
             self.saved_verdicts += run.verdicts()
         return recheck(run, history, self.question, is_overridden=self.is_overridden)
 
     def follow(self, paths: Sequence[str]) -> None:
         """Check one history while it is being written."""
-        from ..checkers.verdict import describe
-        from .following import follow_file
-
         if len(paths) != 1:
             raise UsageError("--follow takes one file; run a separate command for each file")
         options = self.reading.options(self.question.actions)
@@ -294,8 +298,6 @@ class _Session:
             self._show_parse_function(path)
 
     def _show_parse_function(self, path: str) -> None:
-        from ..reports.text import Passage, unwrapped
-
         if not self.is_batch and (lines := suggest_parse_function(path, self.reading.options())):
             advice = "to say what the records mean, save this as parse.py, edit it, and pass --parse parse.py:"
             self.output.show(lambda: Passage(*map(unwrapped, (advice, "", *lines, ""))))
@@ -307,8 +309,6 @@ class _Session:
 
     def _jepsen(self, path: str) -> dict[str, Any] | None:
         """Return Jepsen's own result, if its results file is next to the history."""
-        from ..histories.loading.directories import jepsen_result
-
         try:
             result = jepsen_result(path, self.reading.options().limits)
         except UpheldError as error:
@@ -327,11 +327,6 @@ class _Session:
 
     def end(self) -> Status:
         """Print the summary and return the exit status."""
-        from ..checkers.assessment import required_entries
-        from ..checkers.verdict import most_severe_name
-        from ..reports.text import StyledLine, unwrapped
-        from ..reports.verdicts import render_totals
-
         outcomes = [most_severe_name(each["verdict"] for each in required_entries(result)) for result in self.results]
         if outcomes or self.done != 1:
             self.output.show(lambda: render_totals(outcomes, len(self.errors), interrupted=self.interrupted))
@@ -363,12 +358,8 @@ def _may_be_one_run(clients: Sequence[frozenset[Process]]) -> bool:
 
 def _run_of(history: Path) -> SavedRun | None:
     """Return the saved run that has this history, or None."""
-    from ..histories.loading.directories import is_saved_run
-
     if history.name != "history.jsonl" or not is_saved_run(history.parent):
         return None
-    from ..harness.world import SavedRun
-
     run = SavedRun.open(history.parent)
     return run if run.plan_file.is_file() else None
 
@@ -380,10 +371,6 @@ def _to_json(result: Assessment | list[dict[str, Any]]) -> dict[str, Any]:
 
 
 def _write_dot(assessment: Assessment, path: str) -> None:
-    from ..checkers.dot import to_dot
-    from ..checkers.verdict import Refuted
-    from ..histories.io.sinks import write_pieces
-
     verdict = assessment.verdict
     write_pieces(
         [to_dot(verdict.anomaly if isinstance(verdict, Refuted) else assessment.dependency_graph()).encode()], path
@@ -392,11 +379,6 @@ def _write_dot(assessment: Assessment, path: str) -> None:
 
 def _render_briefly(path: str, assessment: dict[str, Any]) -> RenderableType:
     """Render each verdict with only the first sentence of its explanation."""
-    from ..checkers.assessment import required_entries
-    from ..checkers.verdict import most_severe_name
-    from ..reports.text import Passage
-    from ..reports.verdicts import render_verdict_briefly
-
     verdicts = required_entries(assessment)
     if any("claim" in each for each in verdicts):  # one line for each history
         outcome = most_severe_name(each["verdict"] for each in verdicts)
@@ -409,17 +391,6 @@ def _name_subject(path: str, verdict: Mapping[str, Any]) -> str:
 
 
 def _render_fully(path: str, assessment: dict[str, Any], *, details: bool) -> RenderableType:
-    from ..checkers.assessment import required_entries
-    from ..reports.coverage import render_coverage
-    from ..reports.text import Passage
-    from ..reports.verdicts import (
-        render_also_violated,
-        render_frontier,
-        render_jepsen_result,
-        render_levels,
-        render_verdict,
-    )
-
     verdicts, frontier = required_entries(assessment), assessment["frontier"]
     requested = [verdict.get("consistency", "") for verdict in verdicts]
     frontier_lines = render_frontier(frontier, requested) if frontier else None
@@ -446,8 +417,6 @@ def _with_widest_coverage(verdicts: Sequence[dict[str, Any]]) -> dict[str, Any]:
 
 def _without_repetition(verdict: dict[str, Any], earlier: list[dict[str, Any]], requested: list[str]) -> dict[str, Any]:
     """Return the verdict without explanations that an earlier or implying verdict already shows."""
-    from ..reports.verdicts import refuted_variant_notes
-
     if verdict["implied_by"] and verdict["implied_by"] in requested:
         return {**verdict, "anomaly": None, "notes": refuted_variant_notes(verdict)}
     anomaly = verdict["anomaly"]

@@ -10,6 +10,7 @@ from typing import Final
 
 import click
 from click.shell_completion import BashComplete, get_completion_class
+lazy import psutil
 
 from ..histories.errors import no_such
 
@@ -66,8 +67,6 @@ def install(app: click.Command) -> str:
 
 
 def _shell() -> str:
-    import psutil
-
     ancestors = (Path(each.name()).stem for each in psutil.Process().parents()[:3])  # PowerShell sets no $SHELL
     name = next((each for each in ancestors if each in _POWERSHELL), Path(os.environ.get("SHELL", "bash")).name)
     if name not in (supported := (*_STARTUP_FILES, *_POWERSHELL)):

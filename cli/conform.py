@@ -8,7 +8,9 @@ for each claim that could not be tested. In pytest, its fields are attributes of
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
+
+lazy from msgspec.structs import asdict
 
 from .campaigns import CAMPAIGN_USES, CampaignOptions, KnownOption, conclude, show_extra_runs, show_unreached_code
 from .kept_histories import HistoriesOption, open_histories, report_histories
@@ -17,10 +19,17 @@ from .output import Output, print_error
 from .parameters import Argument, Option
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
-
-if TYPE_CHECKING:
-    from ..claims.claim import Claim
-    from ..claims.results import SystemResult
+lazy from ..claims.applicability import find_not_applicable
+lazy from ..claims.claim import Claim
+lazy from ..claims.conformance.catalog import suite_named
+lazy from ..claims.conformance.loading import program_origin, skeleton_hint, suite_origin
+lazy from ..claims.results import SystemResult
+lazy from ..claims.suite_runs import run_suite
+lazy from ..histories.errors import UsageError
+lazy from ..histories.text import as_names
+lazy from ..reports.conformance import render_suite
+lazy from ..reports.diagnosis import add_diagnosis, without_exceptions
+lazy from ..reports.tables import claims_table
 
 
 @takes_shared_options(
@@ -86,17 +95,6 @@ def conform(
     no_exceptions. Notes are looked for in the first 20 runs; if one of those is killed, their claims are
     undecided.
     """
-    from msgspec.structs import asdict
-
-    from ..claims.conformance.catalog import suite_named
-    from ..claims.conformance.loading import program_origin, skeleton_hint, suite_origin
-    from ..claims.suite_runs import run_suite
-    from ..histories.errors import UsageError
-    from ..histories.text import as_names
-    from ..reports.conformance import render_suite
-    from ..reports.diagnosis import without_exceptions
-    from ..reports.tables import claims_table
-
     chosen = suite_named(suite)
     if reference and source:
         raise UsageError(f"pass either {source} or --reference, not both")
@@ -146,9 +144,6 @@ def report_not_applicable(result: SystemResult, named: Collection[str]) -> None:
         UsageError: Nothing is refuted, and none of the claims applies, or one whose id is among `named` does not, or
             it is unknown whether one applies.
     """
-    from ..histories.errors import UsageError
-    from ..reports.diagnosis import add_diagnosis
-
     others, is_refuted = result.not_applicable, any(row.verdict == "refuted" for row in result.claims)
     for each in others:
         if not is_refuted and (each.is_undecided or each.id in named or not result.claims):
@@ -159,9 +154,6 @@ def report_not_applicable(result: SystemResult, named: Collection[str]) -> None:
 
 def require_features(claims: Sequence[Claim], named: Collection[str]) -> None:
     """Raise a UsageError if a claim whose id is among `named` needs a feature that the implementation lacks."""
-    from ..claims.applicability import find_not_applicable
-    from ..histories.errors import UsageError
-
     for each in find_not_applicable(claims, ()).values():
         if each.id in named:
             raise UsageError(f"{each.id} is not applicable; {each.reason}")

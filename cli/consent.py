@@ -6,15 +6,14 @@ import sys
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, TypeVar
+from typing import Annotated, TypeVar
 
 import click
 
 from ..histories.masking import redact
 from .parameters import Option
-
-if TYPE_CHECKING:
-    from ..harness.world import ReplayOptions
+lazy from ..harness.consent import ConsentError
+lazy from ..harness.world import ReplayOptions
 
 T = TypeVar("T")
 
@@ -27,8 +26,6 @@ def with_consent(work: Callable[[ReplayOptions], T], options: ReplayOptions, pla
     Raises:
         ConsentError: There is no terminal, or the user declines.
     """
-    from ..harness.consent import ConsentError
-
     try:
         return work(options if trust else replace(options, untrusted=plan.absolute()))
     except ConsentError as error:

@@ -16,6 +16,7 @@ from .parameters import Argument, Option
 from .reading import Reading
 from .resolving import resolve_run
 from .status import Status
+lazy from ..histories.files import convert_history
 
 BY_SUFFIX: Final = {
     ".jsonl": "jsonl",
@@ -52,8 +53,6 @@ def convert(
     semicolon before =, +, - or @ is escaped too, because many spreadsheets split cells there. Numbers such as -5 are
     unchanged.
     """
-    from ..histories.files import convert_history
-
     if output.json and target == "-":
         raise UsageError("--json and - both write to standard output; give an output file")
     output_format = to or format_of(target)

@@ -14,6 +14,9 @@ from typing import Annotated, Final
 from .output import Output
 from .parameters import Argument
 from .status import Status
+lazy from ..histories.errors import UsageError
+lazy from ..histories.io.sinks import open_atomically
+lazy from ..reports.rows import Rows
 
 SOURCE: Final = Path(__file__).parents[1] / "examples"
 BUILD_FOLDERS: Final = frozenset({"__pycache__", "node_modules", "target"})
@@ -26,10 +29,6 @@ def examples(
 
     If a file already exists with different content, nothing is written.
     """
-    from ..histories.errors import UsageError
-    from ..histories.io.sinks import open_atomically
-    from ..reports.rows import Rows
-
     files = {path.relative_to(SOURCE): path.read_bytes() for path in sorted(SOURCE.rglob("*")) if _is_example(path)}
     changed = [name for name, content in files.items() if _differs(folder / name, content)]
     if changed:

@@ -7,7 +7,7 @@ unless `--renew` recomputes upheld's stored results.
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 from ..histories.errors import UsageError
 from ..platforms import shell
@@ -18,13 +18,18 @@ from .parameters import Argument, Option
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .specifications import parse_bounds
 from .status import Status
-
-if TYPE_CHECKING:
-    from ..claims.exhaustive.exhaust import ExhaustResult
-    from ..claims.exhaustive.scoping import SearchProblem
-    from ..claims.exhaustive.stored import StoredSearch
-    from ..claims.registry import Registry
-    from ..harness.exhaustive.search import SearchOptions
+lazy from ..checkers.verdict import most_severe_name
+lazy from ..claims.exhaustive import exhaust as searching
+lazy from ..claims.exhaustive.builtin_scopes import SCOPES
+lazy from ..claims.exhaustive.exhaust import ExhaustResult
+lazy from ..claims.exhaustive.scoping import SearchProblem, resolve_scope
+lazy from ..claims.exhaustive.stored import SHIPPED, StoredSearch, save_search, sources_of, write_searches
+lazy from ..claims.registry import Registry
+lazy from ..harness.campaigns.store import Store
+lazy from ..harness.exhaustive.schedule import ScheduledPlan
+lazy from ..harness.exhaustive.search import SearchOptions
+lazy from ..reports.schedules import render_exhaust_result
+lazy from ..reports.text import unwrapped
 
 
 @takes_shared_options(
@@ -71,12 +76,6 @@ def exhaust(
     Messages are reordered or lost, timers fire at any time, and nodes crash. A failure is reported with its shortest
     schedule. The result is stored, and `upheld verify` shows it until the code changes.
     """
-    from ..claims.exhaustive.scoping import resolve_scope
-    from ..claims.exhaustive.stored import save_search
-    from ..harness.campaigns.store import Store
-    from ..harness.exhaustive.schedule import ScheduledPlan
-    from ..harness.exhaustive.search import SearchOptions
-
     options = SearchOptions(reduces=reduce, states_max=states, control=output.control)
     if renew:
         if any((system, scope, bounds, mutant, claim, shared.faults, output.seed, variant != "reference")):
@@ -118,11 +117,6 @@ def _search(
     command: str = "",
 ) -> list[tuple[ExhaustResult, StoredSearch]]:
     """Search one scope and show the result. With `--keep-going`, search again for the claims that are not refuted."""
-    from ..claims.exhaustive import exhaust as searching
-    from ..claims.exhaustive.stored import sources_of
-    from ..harness.campaigns.store import Store
-    from ..reports.schedules import render_exhaust_result
-
     sources = sources_of(problem.system.name, registry)
     with output.progress(f"searching {problem.system.name}") as line:
 
@@ -141,12 +135,6 @@ def _search(
 
 def _renew(output: Output, options: SearchOptions, shared: SharedOptions) -> Status:
     """Search all built-in scopes. The packaged file is written only if all are upheld."""
-    from ..claims.exhaustive.builtin_scopes import SCOPES
-    from ..claims.exhaustive.scoping import resolve_scope
-    from ..claims.exhaustive.stored import SHIPPED, write_searches
-    from ..harness.exhaustive.schedule import ScheduledPlan
-    from ..reports.text import unwrapped
-
     registry = registry_of(())
     searches: list[tuple[ExhaustResult, StoredSearch]] = []
     for system, scope in [(system, scope) for system, scopes in SCOPES.items() for scope in scopes]:
@@ -161,6 +149,4 @@ def _renew(output: Output, options: SearchOptions, shared: SharedOptions) -> Sta
 
 
 def _finish(output: Output, searches: list[ExhaustResult]) -> Status:
-    from ..checkers.verdict import most_severe_name
-
     return output.conclude(most_severe_name(each.verdict for each in searches), {"searches": searches})

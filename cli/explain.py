@@ -13,7 +13,11 @@ With `--json`, it prints:
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated, Any, Final
+from typing import Annotated, Any, Final
+lazy from collections.abc import Collection, Iterable
+
+lazy from rich.console import Group
+lazy from rich.text import Text
 
 from ..histories.errors import UsageError, similar_names
 from .listing import LABELS, LISTS, format_cell, registry_of
@@ -21,22 +25,27 @@ from .options import name_completer
 from .output import Output
 from .parameters import Argument
 from .status import Status
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable
-
-    from ..claims.claim import Claim
-    from ..claims.guide import Section
-    from ..claims.guide_causes import Cause
-    from ..claims.registry import Registry
+lazy from ..checkers.causal_rule import CONVERGENCE, MEMORY
+lazy from ..checkers.linearizability.conditions import MEANINGS
+lazy from ..claims.claim import Claim, ids_matching
+lazy from ..claims.conformance.catalog import all_suites
+lazy from ..claims.guide import SECTIONS, Section, section_named, section_of_system
+lazy from ..claims.guide_causes import KIND_NAMES, NOT_SIMULATED, Cause, all_causes
+lazy from ..claims.registry import Registry
+lazy from ..claims.scripts.consistency import AMBIGUOUS_NAMES, consistency_named
+lazy from ..harness.services.plans.faults import EFFECTS
+lazy from ..reports.tables import facts_table
+lazy from ..specs.consistency.causal_name import CAUSAL, required_models
+lazy from ..specs.consistency.elle_names import anomaly_named, model_named
+lazy from ..specs.consistency.lattice import consistency, refuting, stronger, weaker
+lazy from ..specs.consistency.models import MODELS
+lazy from ..specs.consistency.vocabulary import ANOMALIES, AXIOMS
 
 LISTED_KINDS: Final = ("claims", "mutants", "systems", "suites", "models", "faults", "profiles")
 """The lists whose entries are described by their row in `upheld list`."""
 
 
 def _complete_name(incomplete: str) -> list[str]:
-    from ..claims.guide import SECTIONS
-
     listed = name_completer("consistency", "claims", "mutants", "systems", "suites", "models", "faults")(incomplete)
     terms = [section.terms[0] for section in SECTIONS if section.terms[0].startswith(incomplete)]
     return list(dict.fromkeys([*listed, *terms]))
@@ -54,15 +63,6 @@ def explain(
     ],
 ) -> Status:
     """Explain a consistency model, an anomaly, a claim or a mutant."""
-    from rich.console import Group
-    from rich.text import Text
-
-    from ..reports.tables import facts_table
-    from ..specs.consistency.causal_name import CAUSAL
-    from ..specs.consistency.elle_names import anomaly_named, model_named
-    from ..specs.consistency.models import MODELS
-    from ..specs.consistency.vocabulary import ANOMALIES
-
     models = (*MODELS, CAUSAL)
     listed = {} if name in ANOMALIES or name in models else _find_rows(name)
     if not listed and name not in models:
@@ -89,8 +89,6 @@ def explain(
 
 def _unknown_name(name: str, formal_names: Iterable[str]) -> UsageError:
     """Return the error for an unknown name. There are too many to list, so it lists the guide's terms and the lists."""
-    from ..claims.guide import SECTIONS
-
     listed = (row[what.removesuffix("s")] for what in LISTED_KINDS for row in LISTS[what]([]))
     terms = (term for section in SECTIONS for term in section.terms)
     similar = similar_names(name, (*formal_names, *listed, *terms))
@@ -104,9 +102,6 @@ def _unknown_name(name: str, formal_names: Iterable[str]) -> UsageError:
 
 def _find_rows(name: str) -> dict[str, Any]:
     """Return the rows with this name, grouped by list, with what the guide has to do with them."""
-    from ..claims.guide import section_named
-    from ..harness.services.plans.faults import EFFECTS
-
     by_list = {kind: [row for row in LISTS[kind]([]) if row[kind.removesuffix("s")] == name] for kind in LISTED_KINDS}
     registry = registry_of(())
     for row in by_list["claims"]:
@@ -124,8 +119,6 @@ def _find_rows(name: str) -> dict[str, Any]:
 
 def _find_model(name: str) -> str:
     """Return the id of the model that a script checks under this name, or ""."""
-    from ..claims.scripts.consistency import AMBIGUOUS_NAMES, consistency_named
-
     if name.lower() == "causal":
         return "causal"
     return "" if name in AMBIGUOUS_NAMES else consistency_named(name)
@@ -133,9 +126,6 @@ def _find_model(name: str) -> str:
 
 def _find_family(name: str) -> list[dict[str, Any]]:
     """Return the row of the family that `--consistency` takes under this name, if there is one."""
-    from ..specs.consistency.causal_name import required_models
-    from ..specs.consistency.models import MODELS
-
     try:
         members = required_models(name)
     except UsageError:
@@ -146,8 +136,6 @@ def _find_family(name: str) -> list[dict[str, Any]]:
 
 
 def _find_condition(name: str) -> list[dict[str, Any]]:
-    from ..checkers.linearizability.conditions import MEANINGS
-
     if name not in MEANINGS:
         return []
     return [{"condition": name, "means": MEANINGS[name], "see also": _find_model(name)}]
@@ -155,9 +143,6 @@ def _find_condition(name: str) -> list[dict[str, Any]]:
 
 def _find_claims(name: str) -> dict[str, Any]:
     """Return the rows of the claims with this id or last part, both built in and in the conformance suites, or {}."""
-    from ..claims.claim import ids_matching
-    from ..claims.conformance.catalog import all_suites
-
     if not name.rpartition(".")[2].isidentifier():  # it is no id, and building the suites takes time
         return {}
     registry = registry_of(())
@@ -173,8 +158,6 @@ def _find_claims(name: str) -> dict[str, Any]:
 
 
 def _claim_in_guide(claim: Claim, registry: Registry) -> dict[str, Any]:
-    from ..claims.guide import section_of_system
-
     system = registry.system_of(claim)
     section = section_of_system(system)
     # A source in the guide is more exact than the place of the system.
@@ -189,8 +172,6 @@ def _claim_in_guide(claim: Claim, registry: Registry) -> dict[str, Any]:
 
 
 def _system_in_guide(system: str, registry: Registry) -> dict[str, Any]:
-    from ..claims.guide import section_of_system
-
     section = section_of_system(system)
     if section is None:
         return {}
@@ -204,8 +185,6 @@ def _system_in_guide(system: str, registry: Registry) -> dict[str, Any]:
 
 
 def _section(section: Section, registry: Registry) -> dict[str, Any]:
-    from ..claims.guide import SECTIONS
-
     chapter = [each for each in SECTIONS if each.chapter == section.chapter]
     parts = chapter if section is chapter[0] else [section]
     systems = [name for each in parts for name in each.selects if name in registry.systems]
@@ -224,24 +203,18 @@ def _section(section: Section, registry: Registry) -> dict[str, Any]:
 
 def _findings(claims: Iterable[Claim]) -> dict[str, str]:
     """Return the summaries of each claim's known causes, by id."""
-    from ..claims.guide_causes import all_causes
-
     summaries = {claim.id: [each.summary for each in all_causes() if claim.id in each.claims] for claim in claims}
     return {name: " ".join(sentences) for name, sentences in summaries.items() if sentences}
 
 
 def _causes(claims: Iterable[Claim], systems: Collection[str]) -> list[Cause]:
     """Return the known causes that refute one of the claims or belong to one of the systems."""
-    from ..claims.guide_causes import all_causes
-
     names = {claim.id for claim in claims}
     return [each for each in all_causes() if each.system in systems or names.intersection(each.claims)]
 
 
 def _facts(row: dict[str, Any]) -> dict[str, list[str]]:
     """Return the lines of a row by heading. The causes stand for the findings, which only repeat their summaries."""
-    from ..claims.guide_causes import KIND_NAMES, NOT_SIMULATED
-
     facts = {
         LABELS.get(key, key): [format_cell(value)]
         for key, value in row.items()
@@ -260,10 +233,6 @@ def _facts(row: dict[str, Any]) -> dict[str, list[str]]:
 
 
 def _model(name: str) -> dict[str, Any]:
-    from ..specs.consistency.lattice import consistency, refuting, stronger, weaker
-    from ..specs.consistency.models import MODELS
-    from ..specs.consistency.vocabulary import AXIOMS
-
     model = consistency(name)
     return {
         "consistency": model.id,
@@ -281,8 +250,6 @@ def _model(name: str) -> dict[str, Any]:
 
 def _causal(name: str) -> dict[str, Any]:
     """Describe the disjunction of causal memory and causal convergence, with the fields of a model."""
-    from ..checkers.causal_rule import CONVERGENCE, MEMORY
-
     memory = _model(MEMORY)
     convergence = _model(CONVERGENCE)
     stronger = [MEMORY, CONVERGENCE, *convergence["is implied by"], *memory["is implied by"]]
@@ -301,10 +268,6 @@ def _causal(name: str) -> dict[str, Any]:
 
 
 def _anomaly(name: str) -> dict[str, Any]:
-    from ..specs.consistency.lattice import refuting
-    from ..specs.consistency.models import MODELS
-    from ..specs.consistency.vocabulary import ANOMALIES
-
     kind = ANOMALIES[name]
     return {
         "anomaly": kind.name,

@@ -5,16 +5,21 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Final, TypeAlias
+from typing import Annotated, Any, Final, TypeAlias
+
+lazy from rich.console import Group, RenderableType
 
 from .output import Output
 from .parameters import Option
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-
-    from ..harness.campaigns.campaign import Campaign
-    from ..harness.campaigns.history_folder import HistoryFolder, KeptHistories
+lazy from ..claims.built_in import find_recorded_claim
+lazy from ..claims.check_options import find_check_options
+lazy from ..harness.campaigns.campaign import Campaign
+lazy from ..harness.campaigns.history_folder import HistoryFolder, KeptHistories
+lazy from ..harness.modules import names_built_in
+lazy from ..histories.text import counted
+lazy from ..platforms import shell
+lazy from ..reports.summaries import format_names
+lazy from ..reports.text import command_line, unwrapped
 
 HistoriesOption: TypeAlias = Annotated[
     Path | None,
@@ -31,8 +36,6 @@ MISSING_REASONS: Final = {
 
 def open_histories(path: Path | None) -> HistoryFolder | None:
     """Return the folder for the option's value, or raise `UsageError` if it cannot be written."""
-    from ..harness.campaigns.history_folder import HistoryFolder
-
     return None if path is None else HistoryFolder(path)
 
 
@@ -57,10 +60,6 @@ def report_histories(output: Output, histories: HistoryFolder | None) -> dict[st
 
 def _list_check_options(campaign: Campaign) -> dict[str, list[str]]:
     """Return the options with which `check` decides each claim. A built-in claim needs none."""
-    from ..claims.built_in import find_recorded_claim
-    from ..claims.check_options import find_check_options
-    from ..harness.modules import names_built_in
-
     group = campaign.group
     is_suite = group.system.variant(group.variant).suite is not None
     found: dict[str, list[str]] = {}
@@ -75,20 +74,12 @@ def _list_check_options(campaign: Campaign) -> dict[str, list[str]]:
 
 
 def _format_check(folder: Path, options: Sequence[str]) -> str:
-    from ..platforms import shell
-
     if str(folder).startswith("-"):  # It would be read as an option.
         folder = folder.absolute()
     return shell.join(["upheld", "check", str(folder), *options])
 
 
 def _render(kept: KeptHistories, claims: Sequence[str], checks: dict[str, str]) -> RenderableType:
-    from rich.console import Group
-
-    from ..histories.text import counted
-    from ..reports.summaries import format_names
-    from ..reports.text import command_line, unwrapped
-
     counts = ", ".join(f"{count:,} {outcome}" for outcome, count in sorted(kept.outcomes.items()))
     lines = [unwrapped(f"histories in {kept.folder}: {counts or 'none'}")]
     lines.append(unwrapped(f"    tested only for {format_names(claims, CLAIMS_SHOWN_MAX)}"))

@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 import click
 
 from ..histories.errors import UsageError, no_such
 from .options import parse_pairs
 from .parameters import Option
-
-if TYPE_CHECKING:
-    from ..histories.io.limits import Limits
+lazy from ..checkers.limits import DEFAULTS, search_limits
+lazy from ..histories.io.limits import FIELDS_BY_NAME, Limits
 
 LimitOption = Annotated[
     list[str] | None,
@@ -30,16 +29,12 @@ _VALUE_MAX: Final = 2**60
 
 def input_limits(texts: Sequence[str] | None) -> Limits:
     """Return the limits on input for these values of `--limit`, or raise `UsageError`."""
-    from ..histories.io.limits import FIELDS_BY_NAME, Limits
-
     return Limits(**{FIELDS_BY_NAME[name]: value for name, value in _parse(texts).items() if name in FIELDS_BY_NAME})
 
 
 def apply_limits(texts: Sequence[str] | None) -> None:
     """Validate the values of `--limit`, and set the search limits among them until the command ends."""
     if texts:
-        from ..checkers.limits import DEFAULTS, search_limits
-
         input_limits(texts)
         values = {name: value for name, value in _parse(texts).items() if name in DEFAULTS}
         click.get_current_context().with_resource(search_limits(values))
@@ -48,9 +43,6 @@ def apply_limits(texts: Sequence[str] | None) -> None:
 def _parse(texts: Sequence[str] | None) -> dict[str, int]:
     if not texts:
         return {}
-    from ..checkers.limits import DEFAULTS
-    from ..histories.io.limits import FIELDS_BY_NAME
-
     values = {}
     for name, text in parse_pairs(",".join(texts), "--limit", "NAME=N", "bytes=16G,depth=500").items():
         if name not in FIELDS_BY_NAME and name not in DEFAULTS:

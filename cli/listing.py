@@ -6,17 +6,30 @@ With `--json`, it prints one field, named after the list, with one object per en
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, Annotated, Any, Final, TypeAlias
+from typing import Annotated, Any, Final, TypeAlias
+
+lazy from rich.console import RenderableType
+lazy from rich.text import Text
 
 from .output import Output, one_of, print_error
 from .parameters import Argument, Option
 from .status import Status
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-
-    from ..claims.registry import Registry
-    from ..reports.lists import Entry
+lazy from ..checkers.inference.named_checkers import NAMED_CHECKERS
+lazy from ..claims.conformance.catalog import all_suites
+lazy from ..claims.mutations import mutations
+lazy from ..claims.registry import Registry, open_registry
+lazy from ..claims.stored_kills import kills_of, kills_provenance
+lazy from ..harness.faults import ALL_FAULTS, PROFILES
+lazy from ..harness.faults.partitions import SHAPES
+lazy from ..harness.modules import names_module
+lazy from ..harness.system import kebab
+lazy from ..histories.errors import UsageError, no_such
+lazy from ..histories.formats.registry import CODECS, WRITERS
+lazy from ..reports.lists import Entry, Listing
+lazy from ..reports.rows import Rows as Table
+lazy from ..reports.stored import kills_note
+lazy from ..specs.consistency.models import MODELS as CONSISTENCY_MODELS
+lazy from ..specs.objects.registry import MODELS
 
 Rows: TypeAlias = list[dict[str, Any]]
 
@@ -65,10 +78,6 @@ def list_entries(
 
     A list longer than a page is abbreviated. Use `upheld explain NAME` for details on one entry.
     """
-    from ..histories.errors import UsageError
-    from ..reports.lists import Listing
-    from ..reports.rows import Rows as Table
-
     if matrix and what != "mutants":
         raise UsageError(f"--matrix applies only to mutants, not to {what}; run `upheld list mutants --matrix`")
     requested = modules or []
@@ -102,8 +111,6 @@ def registry_of(names: Iterable[str]) -> Registry:
     Raises:
         UsageError: A module in `names` fails to load.
     """
-    from ..claims.registry import open_registry
-
     registry = open_registry(names)
     for problem in registry.problems:
         print_error(problem)
@@ -112,8 +119,6 @@ def registry_of(names: Iterable[str]) -> Registry:
 
 def _entry(what: str, row: dict[str, Any]) -> Entry:
     """Abbreviate a row. A claim is grouped by the part of its id before the dot."""
-    from ..reports.lists import Entry
-
     name = str(row[what.removesuffix("s")])
     description = next(
         (row[field] for field in ("promises", "does", "statement", "breaks") if field in row), [*row.values()][-1]
@@ -148,10 +153,6 @@ def _without_prefixes(names: list[str]) -> list[str]:
 
 def _check_names(names: list[str]) -> None:
     """Raise a UsageError for a name that is neither registered nor a module."""
-    from ..claims.registry import open_registry
-    from ..harness.modules import names_module
-    from ..histories.errors import no_such
-
     registry = open_registry(names)
     for name in names:
         if not (
@@ -172,8 +173,6 @@ def _claims(modules: list[str]) -> Rows:
 
 
 def _suites(_modules: list[str]) -> Rows:
-    from ..claims.conformance.catalog import all_suites
-
     return [
         {"suite": suite.name, "features": list(suite.features), "what": suite.summary}
         for suite in all_suites().values()
@@ -190,9 +189,6 @@ def _workloads(modules: list[str]) -> Rows:
 
 
 def _mutants(modules: list[str]) -> Rows:
-    from ..claims.mutations import mutations
-    from ..harness.system import kebab
-
     return [
         {
             "system": system.name,
@@ -208,8 +204,6 @@ def _mutants(modules: list[str]) -> Rows:
 
 
 def _matrix(modules: list[str]) -> Rows:
-    from ..claims.stored_kills import kills_of
-
     return [
         {"system": system, "mutant": mutant, "refuted by": [f"{claim} ({seeds:,})" for claim, seeds in claims.items()]}
         for system in registry_of(modules).systems
@@ -219,33 +213,21 @@ def _matrix(modules: list[str]) -> Rows:
 
 def _stored_kills(rows: Rows, modules: list[str]) -> dict[str, Any]:
     """Return the provenance of the stored kill matrix of each system among the rows."""
-    from ..claims.registry import open_registry
-    from ..claims.stored_kills import kills_provenance
-
     registry = open_registry(modules)
     return {system: kills_provenance(system, registry) for system in dict.fromkeys(row["system"] for row in rows)}
 
 
 def _stored_notes(stored: Mapping[str, Any]) -> RenderableType:
-    from rich.text import Text
-
-    from ..reports.stored import kills_note
-
     return Text("\n".join(f"{system}: {kills_note(provenance)}" for system, provenance in stored.items()), "dim")
 
 
 def _models(_modules: list[str]) -> Rows:
-    from ..checkers.inference.named_checkers import NAMED_CHECKERS
-    from ..specs.objects.registry import MODELS
-
     models = [(name, model.actions, _first_line(model)) for name, model in MODELS.items()]
     checkers = [(name, each.actions, each.description) for name, each in NAMED_CHECKERS.items()]
     return [{"model": name, "actions": sorted(actions), "what": what} for name, actions, what in (*models, *checkers)]
 
 
 def _consistency(_modules: list[str]) -> Rows:
-    from ..specs.consistency.models import MODELS
-
     return [
         {
             "consistency": model.id,
@@ -253,14 +235,11 @@ def _consistency(_modules: list[str]) -> Rows:
             "implies": list(model.implies),
             "decided by": model.checker,
         }
-        for model in MODELS.values()
+        for model in CONSISTENCY_MODELS.values()
     ]
 
 
 def _faults(_modules: list[str]) -> Rows:
-    from ..harness.faults import ALL_FAULTS
-    from ..harness.faults.partitions import SHAPES
-
     kinds = [{"fault": kind.name, "does": kind.does, "ends when": kind.inverse} for kind in ALL_FAULTS.values()]
     shapes = [{"fault": f"partition: {shape.name}", "does": shape.does, "ends when": ""} for shape in SHAPES]
     split = 1 + list(ALL_FAULTS).index("partition")
@@ -268,14 +247,10 @@ def _faults(_modules: list[str]) -> Rows:
 
 
 def _profiles(_modules: list[str]) -> Rows:
-    from ..harness.faults import PROFILES
-
     return [{"profile": name, "faults": list(kinds)} for name, kinds in PROFILES.items()]
 
 
 def _formats(_modules: list[str]) -> Rows:
-    from ..histories.formats.registry import CODECS, WRITERS
-
     writable = {codec.NAME for codec in WRITERS}
     return [
         {"format": codec.NAME, "written": codec.NAME in writable, "what": _first_line(codec.module)} for codec in CODECS

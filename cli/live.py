@@ -19,7 +19,11 @@ import json
 from dataclasses import asdict, dataclass
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Final
+from typing import Annotated, Any, Final
+lazy from collections.abc import Callable, Collection, Mapping
+
+lazy from rich.console import Group, RenderableType
+lazy from rich.text import Text
 
 from ..histories.acceptance import gaps_of
 from ..histories.errors import UsageError
@@ -29,14 +33,24 @@ from .parameters import Argument, Option
 from .real_time_runs import RunReport, run_seeds
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Mapping
-
-    from rich.console import RenderableType
-
-    from ..harness.servers.world import ClusterConfig, ServersResult
-    from ..usercode.stopping import RunControl
+lazy from ..checkers.assessment import Question
+lazy from ..checkers.verdict import describe
+lazy from ..claims.services.finding import default_service, service_names
+lazy from ..harness.modules import resolve_model
+lazy from ..harness.platform_support import Feature, require_platform
+lazy from ..harness.servers.custom_faults import fault_name
+lazy from ..harness.servers.described import load_described
+lazy from ..harness.servers.faults import FAULTS_BY_NAME
+lazy from ..harness.servers.generation import fault_names
+lazy from ..harness.servers.plans import SYSTEM
+lazy from ..harness.servers.world import ClusterConfig, ServersResult, run_on_new_cluster
+lazy from ..histories.text import counted
+lazy from ..reports.summaries import run_argument, short_replay
+lazy from ..reports.text import command_line
+lazy from ..reports.verdicts import render_verdict
+lazy from ..usercode.loading import load_module, load_object, split_source
+lazy from ..usercode.locations import relative_word
+lazy from ..usercode.stopping import RunControl
 
 SESSIONS: Final = ("process", "client")
 
@@ -154,20 +168,7 @@ def live(
     seconds or a tenth of the time so far, whichever is longer. To run for a fixed time and be upheld, set --seconds and
     --runs.
     """
-    from ..harness.platform_support import Feature, require_platform
-
     require_platform(Feature.SERVERS)
-    from ..checkers.assessment import Question
-    from ..harness.modules import resolve_model
-    from ..harness.servers.custom_faults import fault_name
-    from ..harness.servers.described import load_described
-    from ..harness.servers.faults import FAULTS_BY_NAME
-    from ..harness.servers.generation import fault_names
-    from ..harness.servers.plans import SYSTEM
-    from ..harness.servers.world import ClusterConfig
-    from ..usercode.loading import load_object
-    from ..usercode.locations import relative_word
-
     if service:
         service = _find_service(service, servers)
         described, _ = load_described(service)
@@ -216,9 +217,6 @@ def live(
 
 def _find_service(name: str, servers: ClusterOptions) -> str:
     """Return the source of the service that the argument names, or raise `UsageError`."""
-    from ..claims.services.finding import default_service, service_names
-    from ..usercode.loading import load_module, split_source
-
     for option in ("start", "client", "ready", "leader", "setup", "port", "hosts", "attach"):
         if getattr(servers, option):
             raise UsageError(f"{name} describes the servers and the client; omit --{option}")
@@ -239,9 +237,6 @@ def _run_once(
     warn: Callable[[str], None],
     control: RunControl,
 ) -> RunReport | None:
-    from ..harness.servers.world import run_on_new_cluster
-    from ..usercode.loading import load_object
-
     options = {**workload, "seed": seed, "draw": load_object(draw) if draw else None}
     result = run_on_new_cluster(
         config, faults, lambda cluster, **client: cluster.exercise(**client, **options), store, warn, control
@@ -254,10 +249,6 @@ def print_servers_result(output: Output, result: ServersResult) -> Status:
 
 
 def _report(result: ServersResult) -> RunReport:
-    from ..checkers.verdict import describe
-    from ..histories.text import counted
-    from ..reports.summaries import short_replay
-
     folder = result.folder
     paths = {"folder": folder, "history": folder / "history.jsonl", "plan": folder / "plan.json"}
     fields = {**describe(result.verdict), **paths, "replay": short_replay(folder)}
@@ -265,13 +256,6 @@ def _report(result: ServersResult) -> RunReport:
 
 
 def _render(result: dict[str, Any], subject: str) -> RenderableType:
-    from rich.console import Group
-    from rich.text import Text
-
-    from ..reports.summaries import run_argument
-    from ..reports.text import command_line
-    from ..reports.verdicts import render_verdict
-
     return Group(
         render_verdict(subject, result),
         Text("run the same plan again:"),

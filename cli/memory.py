@@ -13,7 +13,7 @@ def is_memory_limited() -> bool:
     if sys.platform == "win32":
         return False
     try:
-        import resource
+        import resource  # noqa: PLC0415  # `lazy` is not allowed in `try`
     except ImportError:  # an optional module, even on Unix
         return False
     limits = (resource.RLIMIT_AS, resource.RLIMIT_DATA)

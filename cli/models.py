@@ -4,24 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..histories.errors import UpheldError, UsageError
 from .output import one_of
-
-if TYPE_CHECKING:
-    from ..specs.model import Model
+lazy from ..checkers.inference.named_checkers import NAMED_CHECKERS
+lazy from ..checkers.linearizability import transitions
+lazy from ..harness.modules import resolve_model
+lazy from ..specs.model import Model
+lazy from ..specs.objects.registry import MODELS
+lazy from ..usercode.blame import format_exception, locate
+lazy from ..usercode.loading import load_object
+lazy from ..usercode.ownership import display_path
 
 
 def parse_model_option(name: str | None) -> Model[Any] | str | None:
     """Return the name of a built-in model or checker, or load `file.py:Model`. Raise `UsageError` if there is none."""
-    from ..checkers.inference.named_checkers import NAMED_CHECKERS
-    from ..specs.objects.registry import MODELS
-
     if name is not None and (":" in name or name.endswith(".py")):
-        from ..harness.modules import resolve_model
-        from ..usercode.loading import load_object
-
         # Without a colon, `load_object` raises an error that explains the syntax.
         return resolve_model(name if ":" in name else load_object(name))
     return None if name is None else one_of("--model", name, (*MODELS, *NAMED_CHECKERS))
@@ -35,10 +34,6 @@ def report_model_errors(model: Model[Any] | str | None) -> Iterator[None]:
     except Exception as error:
         if isinstance(error, UpheldError) or isinstance(model, str | None):
             raise
-        from ..checkers.linearizability import transitions
-        from ..usercode.blame import format_exception, locate
-        from ..usercode.ownership import display_path
-
         description = format_exception(error)
         if found := locate(error, type(model).__module__):
             raise UsageError(

@@ -16,6 +16,7 @@ from .maelstrom import nanoseconds
 from .output import Output, write
 from .parameters import Argument, Option
 from .status import Status
+lazy from ..harness.maelstrom.serving import NodeProcess
 
 
 def node(
@@ -39,8 +40,6 @@ def node(
     A client of the system performs read, write and cas requests as get, put and cas. Any other request type is used
     as the action, with `key` and `value`.
     """
-    from ..harness.maelstrom.serving import NodeProcess
-
     implementation = registry_of([system]).system(system).variant(variant, mutant.split("+") if mutant else [])
     seed_text = os.environ.get("UPHELD_SEED", "")
     NodeProcess(

@@ -8,22 +8,19 @@ from collections.abc import Callable
 from contextlib import redirect_stderr
 from io import StringIO
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 from ..histories.durations import parse_duration
 from ..histories.errors import UsageError
 from .parameters import Option
-
-if TYPE_CHECKING:
-    from ..histories.values import Value
+lazy from ..histories.values import Value, freeze
+lazy from .listing import LISTS
 
 
 def name_completer(*lists: str) -> Callable[[str], list[str]]:
     """Return a shell completer for the names in these lists. In a comma-separated value it completes the last name."""
 
     def complete(incomplete: str) -> list[str]:
-        from .listing import LISTS
-
         before, comma, prefix = incomplete.rpartition(",")
         with redirect_stderr(StringIO()):  # do not print plugin errors while the user is typing
             names = dict.fromkeys(row[what.removesuffix("s")] for what in lists for row in LISTS[what]([]))
@@ -81,8 +78,6 @@ def parse_nanoseconds(text: str | None, option: str) -> int | None:
 
 def json_value(text: str) -> Value:
     """Parse `text` as JSON, or return it as a string if it is not valid JSON."""
-    from ..histories.values import freeze
-
     try:
         return freeze(json.loads(text))
     except ValueError, RecursionError:

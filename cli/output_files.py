@@ -18,6 +18,8 @@ from typing import Final, Literal, TypeAlias
 import click
 
 from ..histories.errors import UpheldError, UsageError
+lazy from ..histories.io.sinks import is_written_in_place, write_atomically
+lazy from ..histories.io.sources import open_source
 
 Purpose: TypeAlias = Literal["report", "generated history", "converted history", "graph", "counterexample"]
 
@@ -50,8 +52,6 @@ def choose_free_path(default: Path, purpose: Purpose) -> Path:
 
 def remember_conversion(target: str) -> None:
     """Let a later conversion replace this file, unless it changes. If that cannot be recorded, it will refuse."""
-    from ..histories.io.sinks import write_atomically
-
     path = Path(target)
     if target != "-" and _is_stored(path):
         with suppress(OSError):
@@ -60,8 +60,6 @@ def remember_conversion(target: str) -> None:
 
 
 def _is_stored(path: Path) -> bool:
-    from ..histories.io.sinks import is_written_in_place
-
     return os.path.isfile(path) and not is_written_in_place(path)  # noqa: PTH113  # accepts any name
 
 
@@ -74,8 +72,6 @@ def _is_same_file(target: Path | str, source: Path | str) -> bool:
 
 
 def _is_own(path: Path, purpose: Purpose) -> bool:
-    from ..histories.io.sources import open_source
-
     try:
         if not path.stat().st_size:  # as from mktemp
             return True

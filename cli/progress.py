@@ -8,6 +8,7 @@ from threading import Event, Thread
 from time import monotonic
 from types import TracebackType
 from typing import Final, Self
+lazy from shutil import get_terminal_size
 
 from ..histories.masking import redact
 
@@ -59,8 +60,6 @@ class ProgressLine:
         terminal = sys.stderr.isatty() and self._is_advancing is None
         wait = INITIAL_DELAY_S
         while not self._stopped.wait(wait):
-            from shutil import get_terminal_size  # short commands never get here
-
             if self._is_advancing and not self._is_advancing():
                 continue
             wait = PERIOD_S[terminal]

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Final, cast
+from typing import Annotated, Any, Final, cast
 
 from ..histories.errors import MalformedHistory, UpheldError, UsageError
 from ..platforms import shell
@@ -16,11 +16,14 @@ from .options import json_value, name_completer, parse_nanoseconds, parse_pairs
 from .output import one_of
 from .parameters import Option
 from .startup import load_long_lived
-
-if TYPE_CHECKING:
-    from ..checkers.reads_from.relation import Outside
-    from ..histories.history import History
-    from ..histories.loading.options import ReadingOptions
+lazy from ..checkers.reads_from.relation import Outside
+lazy from ..histories.event import MISSING
+lazy from ..histories.formats.custom.template import write_template
+lazy from ..histories.history import History
+lazy from ..histories.io.sources import open_source
+lazy from ..histories.loading.options import ReadingOptions
+lazy from ..usercode.blame import as_usage_error, is_stop
+lazy from ..usercode.loading import load_object
 
 UNKNOWN: Final = "unknown"
 """The value of `--initial` for an unknown initial value. For the string, pass `'"unknown"'` as JSON."""
@@ -138,9 +141,6 @@ class Reading:
 
     def options(self, actions: Mapping[str, str] | None = None) -> ReadingOptions:
         """Convert to the library's `ReadingOptions`, or raise `UsageError` if an option is invalid."""
-        from ..histories.event import MISSING
-        from ..histories.loading.options import ReadingOptions
-
         return ReadingOptions(
             format=self.format,
             parse=None if self.parse is None else _load_parse_function(self.parse),
@@ -174,9 +174,6 @@ class Reading:
 
 def _load_parse_function(source: str) -> Callable[[Any], Any]:
     """Return the user's function, which reports its exceptions as errors of the record that it was given."""
-    from ..usercode.blame import as_usage_error, is_stop
-    from ..usercode.loading import load_object
-
     function = load_object(source, default="parse")
     if not callable(function):
         raise UsageError(f"--parse: {source} is not a function; define one that takes a record")
@@ -196,9 +193,6 @@ def _load_parse_function(source: str) -> Callable[[Any], Any]:
 
 def suggest_parse_function(path: str, options: ReadingOptions) -> list[str]:
     """Return the lines of a starting version of the parse function for a file, or none if it has no records."""
-    from ..histories.formats.custom.template import write_template
-    from ..histories.io.sources import open_source
-
     is_source_code = Path(path).suffix in {".py", ".tla", ".qnt"}  # `suggestions` names the command for these
     if options.parse is not None or path == "-" or is_source_code or not Path(path).is_file():
         return []

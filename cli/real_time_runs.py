@@ -7,7 +7,9 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from tempfile import mkdtemp
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any, TypeAlias
+
+lazy from rich.console import RenderableType
 
 from ..histories.acceptance import CLIENT_GAPS, Gap
 from ..usercode.stopping import RunControl
@@ -15,9 +17,13 @@ from .accepting import note_unknown_accepts
 from .output import Output, print_error
 from .shared_options import SharedOptions
 from .status import Status
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
+lazy from ..checkers.verdict import most_severe_name
+lazy from ..harness.campaigns.seed_loop import SeedLoop
+lazy from ..harness.campaigns.store import Store
+lazy from ..histories.text import counted
+lazy from ..reports.text import StyledLine, tally
+lazy from ..reports.verdicts import render_verdict_briefly
+lazy from ..usercode.ownership import display_path
 
 
 @dataclass(frozen=True)
@@ -59,10 +65,6 @@ def run_seeds(
         activity: The progress message of a single run.
         gaps: What a run can leave unchecked, besides the gaps of its clients.
     """
-    from ..harness.campaigns.seed_loop import SeedLoop
-    from ..reports.verdicts import render_verdict_briefly
-    from ..usercode.ownership import display_path
-
     control, runs, first = output.control, shared.runs or 1, output.seed or 0
     seeds, store = range(first, first + runs), _writable_store(shared.store, system, control)
     reports: dict[int, RunReport] = {}
@@ -95,8 +97,6 @@ def _run_seed(
 
 def _writable_store(store: Path, system: str, control: RunControl) -> Path:
     """Return the store, or a new temporary one if it cannot be written. A run needs a folder while it is recorded."""
-    from ..harness.campaigns.store import Store
-
     with control.saving(store):
         Store(store).require_writable([system])
         return store
@@ -108,10 +108,6 @@ def _writable_store(store: Path, system: str, control: RunControl) -> Path:
 
 def _print_summary(output: Output, reports: Mapping[int, RunReport], runs: int) -> Status:
     """Print the first of the most severe results in full, unless all are upheld, and then the totals."""
-    from ..checkers.verdict import most_severe_name
-    from ..histories.text import counted
-    from ..reports.text import StyledLine, tally
-
     outcomes = {seed: reports[seed].fields["verdict"] for seed in sorted(reports)}
     outcome, reason = most_severe_name(outcomes.values()), output.control.reason
     if reports and outcome != "upheld":

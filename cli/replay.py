@@ -30,7 +30,7 @@ from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 from time import sleep
-from typing import TYPE_CHECKING, Annotated, Any, Final
+from typing import Annotated, Any, Final
 
 import click
 
@@ -43,9 +43,22 @@ from .progress import ProgressLine
 from .resolving import resolve_run
 from .status import Status
 from .worlds import PRINTERS, print_verdict
-
-if TYPE_CHECKING:
-    from ..harness.world import ReplayOptions, SavedPlan
+lazy from ..checkers.verdict import most_severe_name
+lazy from ..claims.exhaustive.world import ScheduleReplayResult
+lazy from ..claims.replay import HandlerError
+lazy from ..claims.saved_failures import FailureReplay, replay_failures, require_store
+lazy from ..claims.worlds import open_plan_registry
+lazy from ..harness.campaigns.outdated import OUTDATED
+lazy from ..harness.plan import read_plan
+lazy from ..harness.plan_listeners import read_progress
+lazy from ..harness.regression import write_test
+lazy from ..harness.services.processes.debugging import DebuggerQuit, DebugSession, format_time
+lazy from ..harness.threads.world import as_test
+lazy from ..harness.world import ReplayOptions, SavedPlan, SavedRun, find_plan, load_world
+lazy from ..histories.acceptance import describe_unmatched
+lazy from ..histories.io.sinks import write_pieces
+lazy from ..reports.replays import render_replays
+lazy from .debugging import debug_steps, locate_failure, parse_stop
 
 ADVANCE_WAIT_S: Final = 0.2
 
@@ -83,10 +96,6 @@ def replay(
     The code that a plan imports or runs is listed on standard error. upheld asks first if it came with a run from
     elsewhere: a command, or a file in the run's folder.
     """
-    from ..harness.campaigns.outdated import OUTDATED
-    from ..harness.world import ReplayOptions, find_plan
-    from ..histories.acceptance import describe_unmatched
-
     accept = accept or []
     for note in describe_unmatched(accept, [OUTDATED], [("run", "assertions")], source="a replay has"):
         output.control.notify(note)
@@ -114,8 +123,6 @@ def replay(
 def _replay_one(
     output: Output, saved: SavedPlan, options: ReplayOptions, *, debug: bool, debug_at: str | None
 ) -> Status:
-    from ..harness.world import load_world
-
     is_debugged = debug or debug_at is not None
     run = partial(load_world(saved.world, options.modules).replay, saved.path, options)
     if saved.world == "services":
@@ -124,8 +131,6 @@ def _replay_one(
         with output.progress(f"replaying {saved.path}"):
             result = run()
     except UsageError as error:
-        from ..claims.replay import HandlerError
-
         if is_debugged and isinstance(error, HandlerError):
             _debug_steps(output, saved.path, options, error.replayed, debug_at)
         raise
@@ -137,11 +142,6 @@ def _replay_one(
 
 def _debug_steps(output: Output, path: Path, options: ReplayOptions, result: Any, step: str | None) -> bool:
     """Repeat a replay of simulated nodes in the debugger. Return whether the user let it finish."""
-    from ..claims.exhaustive.world import ScheduleReplayResult
-    from ..claims.worlds import open_plan_registry
-    from ..harness.services.processes.debugging import DebuggerQuit
-    from .debugging import debug_steps
-
     replayed = result.replayed if isinstance(result, ScheduleReplayResult) else result
     system = open_plan_registry(path, options).system(replayed.run.plan.system)
     try:
@@ -156,10 +156,6 @@ def _replay_service(
     output: Output, path: Path, run: Callable[[], object], *, debug: bool, debug_at: str | None
 ) -> Status:
     """Replay with `breakpoint()` enabled, and with progress lines that leave the prompt alone."""
-    from ..harness.plan import read_plan
-    from ..harness.services.processes.debugging import DebuggerQuit, DebugSession, format_time
-    from .debugging import locate_failure, parse_stop
-
     if debug_at is not None:
         session = DebugSession(stop=parse_stop(debug_at, read_plan(path)))
     else:
@@ -181,8 +177,6 @@ def _replay_service(
 
 def _is_simulation_advancing() -> bool:
     """Return whether the virtual time advances, which it does not while the user is in the debugger."""
-    from ..harness.plan_listeners import read_progress
-
     before = read_progress()
     sleep(ADVANCE_WAIT_S)
     return read_progress() != before
@@ -190,10 +184,6 @@ def _is_simulation_advancing() -> bool:
 
 def _replay_all(output: Output, options: ReplayOptions, *, trust: bool) -> Status:
     """Replay the failures of a store. A failure that cannot be replayed is a usage error, after the others have run."""
-    from ..checkers.verdict import most_severe_name
-    from ..claims.saved_failures import FailureReplay, replay_failures, require_store
-    from ..reports.replays import render_replays
-
     store = options.store
     if click.get_current_context().get_parameter_source("store") is not click.core.ParameterSource.DEFAULT:
         require_store(store)
@@ -217,11 +207,6 @@ def _replay_all(output: Output, options: ReplayOptions, *, trust: bool) -> Statu
 
 
 def _print_test(output: Output, path: Path, modules: list[str]) -> Status:
-    from ..harness.regression import write_test
-    from ..harness.threads.world import as_test
-    from ..harness.world import SavedRun
-    from ..histories.io.sinks import write_pieces
-
     run = SavedRun.open(path)
     source = as_test(path, modules) if run.world == "threads" else write_test(run, modules)
     if not output.json:

@@ -12,6 +12,8 @@ from typing import Final
 from ..histories.errors import UsageError, input_error
 from ..platforms.links import follow_link_file
 from .options import STORE
+lazy from ..harness.campaigns.store import Store, classify_run
+lazy from ..harness.world import find_plan
 
 PYTEST_LATEST: Final = Path(".pytest_cache/v/upheld/latest")
 """The entry of the pytest cache in which the plugin records the run of the last failed test."""
@@ -44,8 +46,6 @@ def _original_of_copied_link(path: Path) -> Path | None:
     with suppress(OSError):
         copy = path if path.is_dir() else path.parent
         if copy.name == "latest" and not copy.is_symlink():
-            from ..harness.world import find_plan
-
             plan = find_plan(copy).path
             for other in sorted(copy.parent.glob(f"*/*/{escape(plan.name)}")):
                 if other.read_bytes() == plan.read_bytes():
@@ -54,8 +54,6 @@ def _original_of_copied_link(path: Path) -> Path | None:
 
 
 def _find_in_store(name: str, store: Path) -> Path:
-    from ..harness.campaigns.store import Store
-
     if name == "latest" and store == STORE and (folder := _newer_pytest_failure(store / name)):
         return folder
     try:
@@ -70,8 +68,6 @@ def _find_in_store(name: str, store: Path) -> Path:
 
 def _newer_pytest_failure(latest: Path) -> Path | None:
     """Return the run of the last failed test, unless it was deleted or `latest` is newer and not a witness."""
-    from ..harness.campaigns.store import classify_run
-
     with suppress(OSError, ValueError, TypeError):
         folder = Path(json.loads(PYTEST_LATEST.read_bytes()))
         linked = follow_link_file(latest, "latest")

@@ -22,7 +22,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 from .campaigns import (
     CAMPAIGN_USES,
@@ -41,10 +41,18 @@ from .output import Output, one_of
 from .parameters import Argument, Option
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
-
-if TYPE_CHECKING:
-    from ..claims.claim import Claim
-    from ..claims.registry import Registry
+lazy from ..claims import verification
+lazy from ..claims.claim import Claim, Trials
+lazy from ..claims.registry import Registry
+lazy from ..claims.stored_kills import with_kills_provenance
+lazy from ..harness.modules import names_built_in, names_suite
+lazy from ..histories.errors import UsageError
+lazy from ..histories.text import as_names
+lazy from ..reports.diagnosis import without_exceptions
+lazy from ..reports.distinct import render_distinct_run
+lazy from ..reports.reached import render_coverage
+lazy from ..reports.summaries import has_failed, leading_refutation, render_not_run
+lazy from ..reports.tables import claims_table, groups_table
 
 
 @takes_shared_options(
@@ -110,17 +118,6 @@ def run(
     --results, repeating the command resumes an interrupted campaign, and the finished file is byte-identical to that
     of an uninterrupted one.
     """
-    from ..claims import verification
-    from ..claims.stored_kills import with_kills_provenance
-    from ..harness.modules import names_suite
-    from ..histories.errors import UsageError
-    from ..histories.text import as_names
-    from ..reports.diagnosis import without_exceptions
-    from ..reports.distinct import render_distinct_run
-    from ..reports.reached import render_coverage
-    from ..reports.summaries import has_failed, leading_refutation, render_not_run
-    from ..reports.tables import claims_table, groups_table
-
     if not shared.keep_going and (known or results or require_share or not shrink):
         raise UsageError("--known, --results, --no-shrink and --require-share require --keep-going")
     mutants = mutant.split("+") if mutant else []
@@ -174,9 +171,6 @@ def run(
 
 def _claims_without_runs(system: str, variant: str, registry: Registry) -> list[str]:
     """Return the ids of the examinations and derived claims in the module of a user's system."""
-    from ..claims.claim import Trials
-    from ..harness.modules import names_built_in
-
     origin = registry.origin_of(system)
     if names_built_in(origin):
         return []

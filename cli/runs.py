@@ -8,6 +8,8 @@ from __future__ import annotations
 from .options import STORE, StoreOption
 from .output import Output
 from .status import Status
+lazy from ..harness.campaigns.store import Store
+lazy from ..reports.tables import runs_table
 
 
 def runs(output: Output, *, store: StoreOption = STORE) -> Status:
@@ -15,9 +17,6 @@ def runs(output: Output, *, store: StoreOption = STORE) -> Status:
 
     Use `upheld show RUN` to see one of them.
     """
-    from ..harness.campaigns.store import Store
-    from ..reports.tables import runs_table
-
     saved = Store(store).runs()
     output.show(lambda: runs_table(saved))
     output.emit_json({"store": str(store.absolute()), "runs": saved})

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 from ..histories.errors import UsageError
 from .consent import TrustOption, with_consent
@@ -17,9 +17,10 @@ from .parameters import Argument, Option
 from .resolving import resolve_run
 from .status import Status
 from .worlds import PRINTERS
-
-if TYPE_CHECKING:
-    from ..harness.world import ReplayOptions, SavedPlan
+lazy from ..claims.shrinking import shrink_saved_run
+lazy from ..claims.worlds import ServicesWorld, SimulatorWorld
+lazy from ..harness.maelstrom import campaign
+lazy from ..harness.world import ReplayOptions, SavedPlan, find_plan
 
 
 def shrink(
@@ -47,8 +48,6 @@ def shrink(
 
     Like `replay`, it asks before it runs code that came with a run from elsewhere.
     """
-    from ..harness.world import ReplayOptions, find_plan
-
     saved = find_plan(Path(resolve_run(str(run), store)))
     if saved.world not in {"simulator", "services", "maelstrom"}:
         raise UsageError(
@@ -62,10 +61,6 @@ def shrink(
 
 
 def _shrink(output: Output, saved: SavedPlan, options: ReplayOptions) -> Status:
-    from ..claims.shrinking import shrink_saved_run
-    from ..claims.worlds import ServicesWorld, SimulatorWorld
-    from ..harness.maelstrom import campaign
-
     result: object
     with output.progress(f"shrinking {saved.path}") as line:
         if saved.world == "maelstrom":

@@ -5,21 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from inspect import getattr_static, isfunction
 
 from ..histories.errors import UpheldError, UsageError
-
-if TYPE_CHECKING:
-    from ..checkers.traces import TraceMapping
-    from ..specs.protocols import Specification
+lazy from ..checkers.traces import TraceMapping
+lazy from ..checkers.traces.mapping import missing_members
+lazy from ..histories.errors import no_such
+lazy from ..specs.maps import MAPPING_MODULES
+lazy from ..specs.protocols import Specification
+lazy from ..specs.protocols.registry import PROTOCOL_MODULES, specification
+lazy from ..usercode.blame import locate
+lazy from ..usercode.loading import is_module, load_module
+lazy from ..usercode.ownership import display_path
 
 
 def load_specification(name: str) -> Specification:
     """Return the built-in specification `name`, or the `SPEC` of a file or module. Raise `UsageError` if there is none."""
-    from ..specs.protocols import Specification
-    from ..specs.protocols.registry import PROTOCOL_MODULES, specification
-    from ..usercode.loading import is_module
-
     if name.endswith(".tla"):
         raise UsageError(f"{name}: a TLA+ specification works with `upheld spec explore`, `spec test` and `spec trace`")
     if name in PROTOCOL_MODULES or not is_module(name):
@@ -34,13 +36,6 @@ def load_specification(name: str) -> Specification:
 
 def load_mapping(name: str, *, needs_protocol: bool = True) -> TraceMapping:
     """Return the built-in mapping `name`, or the `MAP` of a file or module. Raise `UsageError` if there is no complete one."""
-    from inspect import getattr_static, isfunction
-
-    from ..checkers.traces.mapping import missing_members
-    from ..histories.errors import no_such
-    from ..specs.maps import MAPPING_MODULES
-    from ..usercode.loading import is_module
-
     if name in MAPPING_MODULES:
         name = MAPPING_MODULES[name]
     elif not ("." in name or Path(name).name != name or is_module(name)):
@@ -56,8 +51,6 @@ def load_mapping(name: str, *, needs_protocol: bool = True) -> TraceMapping:
 
 def load_export(name: str, attribute: str) -> Any:
     """Import a file or module and return its `attribute`. Raise `UsageError` if either step fails."""
-    from ..usercode.loading import load_module
-
     module = load_module(name)
     if not hasattr(module, attribute):
         raise UsageError(f"{name}: exports no {attribute}")
@@ -97,9 +90,6 @@ def report_user_errors(user_class: type[Any], *, always: bool = False) -> Iterat
 
 def _error_location(user_class: type[Any], error: Exception) -> str:
     """Return the location of the error in the class's file, or else the name of the class."""
-    from ..usercode.blame import locate
-    from ..usercode.ownership import display_path
-
     found = locate(error, user_class.__module__)
     return f"{display_path(found.file)}, line {found.line}, in {found.function}" if found else user_class.__name__
 

@@ -15,7 +15,11 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Final
+from typing import Annotated, Any, Final
+lazy import ast
+lazy import json
+
+lazy from rich.console import RenderableType
 
 from ..histories.acceptance import MODEL_GAPS, gaps_of
 from ..histories.errors import UsageError
@@ -27,12 +31,16 @@ from .parameters import Argument, Option
 from .resolving import resolve_run
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-
-    from ..harness.threads import StressResult
-    from ..harness.world import ReplayOptions
+lazy from ..checkers.verdict import describe
+lazy from ..harness.campaigns.executors import available_cores
+lazy from ..harness.threads import StressResult
+lazy from ..harness.threads.campaign import stress as run_stress
+lazy from ..harness.threads.campaign import undecided_result
+lazy from ..harness.threads.world import ThreadsWorld
+lazy from ..harness.world import ReplayOptions, find_plan
+lazy from ..reports.stress import render_stress_result
+lazy from ..reports.summaries import run_argument
+lazy from ..usercode.loading import load_object
 
 RUNS: Final = 1000
 
@@ -112,11 +120,6 @@ def stress(
     Calls its methods under many schedules. The results must be those of some sequential order, on the object itself or
     on a model. A failure is shrunk and printed with its interleaving.
     """
-    from ..checkers.verdict import describe
-    from ..harness.campaigns.executors import available_cores
-    from ..harness.threads.campaign import stress as run_stress
-    from ..harness.world import ReplayOptions, find_plan
-
     if (factory is None) is (replay is None):
         raise UsageError(_usage_hint(factory, replay))
     if replay and (shared.runs != RUNS or shared.jobs or shared.keep_going or shared.accept):
@@ -169,9 +172,6 @@ def stress(
 
 
 def _replay(output: Output, path: Path, options: ReplayOptions) -> StressResult:
-    from ..harness.threads.campaign import undecided_result
-    from ..harness.threads.world import ThreadsWorld
-
     with output.progress(f"stressing {path}"), output.control.stoppable():
         result = ThreadsWorld.replay(path, options)
     return undecided_result(output.control.reason) if output.control.stopped_by else result
@@ -184,11 +184,6 @@ def _usage_hint(factory: str | None, replay: Path | None) -> str:
 
 
 def _parse_argument(assignment: str) -> tuple[str, Any]:
-    import ast
-    import json
-
-    from ..usercode.loading import load_object
-
     name, _, text = assignment.partition("=")
     if name and text.startswith("["):
         for parse in (ast.literal_eval, json.loads):
@@ -209,8 +204,6 @@ def _parse_calls(assignments: list[str]) -> dict[str, str]:
 
 
 def print_stress_result(output: Output, subject: str, result: StressResult, *, details: bool = True) -> Status:
-    from ..checkers.verdict import describe
-
     verdict: dict[str, Any] = describe(result.verdict)
     output.show(lambda: _render(subject, result, details=details))
     history = str(result.folder / "history.jsonl") if result.folder else None
@@ -230,9 +223,6 @@ def print_stress_result(output: Output, subject: str, result: StressResult, *, d
 
 
 def _render(subject: str, result: StressResult, *, details: bool) -> RenderableType:
-    from ..reports.stress import render_stress_result
-    from ..reports.summaries import run_argument
-
     is_new = result.replay or result.calls  # a replay saves nothing
     run = run_argument(result.folder) if result.folder and is_new else ""
     return render_stress_result(subject, result, run, details=details)

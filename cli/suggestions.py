@@ -9,6 +9,8 @@ from pathlib import Path
 from typing import Final
 
 from ..platforms import shell
+lazy from ..histories.io.limits import DEFAULT_LIMITS
+lazy from ..histories.loading.directories import begins_like_a_history
 
 _SOURCE_BYTES_MAX: Final = 1 << 20
 _HISTORY_COMMANDS: Final = frozenset({"check", "show", "report", "convert", "spec trace"})
@@ -31,9 +33,6 @@ def suggest_command(arguments: Sequence[str]) -> str | None:
 
 
 def _advise(command: str, path: Path) -> str | None:
-    from ..histories.io.limits import DEFAULT_LIMITS
-    from ..histories.loading.directories import begins_like_a_history
-
     name = shell.quote(str(path))
     if path.suffix == ".tla":
         return None if command.startswith("spec") else f"{name} is a TLA+ module; run `upheld spec explore {name}`"

@@ -35,7 +35,7 @@ from __future__ import annotations
 
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude, select_verdicts, show_extra_runs
 from .conform import report_not_applicable, require_features
@@ -46,10 +46,22 @@ from .output_files import choose_free_path
 from .parameters import FilesArgument, Option
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
-
-if TYPE_CHECKING:
-    from ..claims.results import ClaimResult, SystemResult
-    from ..reports.systems import SystemTable
+lazy from ..checkers.garbage import collector_paused
+lazy from ..claims import verification
+lazy from ..claims.default_variants import with_default_variants
+lazy from ..claims.exhaustive.stored import with_stored_searches
+lazy from ..claims.results import ClaimResult, SystemResult
+lazy from ..claims.stored_kills import with_kills_provenance
+lazy from ..harness.campaigns.store import Store
+lazy from ..harness.modules import names_suite
+lazy from ..histories.errors import UpheldError, UsageError
+lazy from ..reports.inputs import load_runs
+lazy from ..reports.overview import overview
+lazy from ..reports.page.write import report_on_claims
+lazy from ..reports.systems import SystemTable, build_table
+lazy from ..reports.text import unwrapped
+lazy from ..reports.verification import format_finished_system, render_verify
+lazy from .report import save
 
 VARIANTS: Final = ("reference", "as-written", "as-meant", "as-stated")
 
@@ -88,18 +100,6 @@ def verify(
 
     The command writes report.html to the store, as a single file that works offline.
     """
-    from ..claims import verification
-    from ..claims.default_variants import with_default_variants
-    from ..claims.exhaustive.stored import with_stored_searches
-    from ..claims.stored_kills import with_kills_provenance
-    from ..harness.campaigns.store import Store
-    from ..harness.modules import names_suite
-    from ..histories.errors import UsageError
-    from ..reports.overview import overview
-    from ..reports.systems import build_table
-    from ..reports.text import unwrapped
-    from ..reports.verification import render_verify
-
     one_of("--variant", variant, (*VARIANTS, "all"))
     registry = registry_of(names or ())
     variants = VARIANTS if variant == "all" else (variant,)
@@ -136,20 +136,12 @@ def verify(
 
 
 def _announce(output: Output, system: SystemResult) -> None:
-    from ..reports.verification import format_finished_system
-
     if system.claims:
         output.print_note(format_finished_system(system.claims), prefix="done")
 
 
 def _report(output: Output, results: list[ClaimResult], table: SystemTable, store: Path) -> Path | None:
     """Write the HTML report and return its path, or None on failure. A failure does not affect the verdicts."""
-    from ..checkers.garbage import collector_paused
-    from ..histories.errors import UpheldError
-    from ..reports.inputs import load_runs
-    from ..reports.page.write import report_on_claims
-    from .report import save
-
     path = choose_free_path(store / "report.html", "report")
     try:
         with collector_paused():  # the recorded steps are many small objects without cycles

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from .live import print_servers_result
 from .maelstrom import print_maelstrom_result
@@ -16,34 +16,29 @@ from .spec.test import print_spec_test
 from .sql import print_sql_result
 from .status import Status
 from .stress import print_stress_result
-
-if TYPE_CHECKING:
-    from ..checkers.verdict import Verdict
-    from ..claims.exhaustive.world import ScheduleReplayResult
-    from ..claims.replay import ReplayResult
+lazy from ..checkers.verdict import Verdict, describe, verdict_name
+lazy from ..claims.exhaustive.world import ScheduleReplayResult
+lazy from ..claims.replay import ReplayResult
+lazy from ..harness.campaigns.determinism import SERVICE_ADVICE
+lazy from ..reports.schedules import render_schedule_replay
+lazy from ..reports.summaries import render_replay
+lazy from ..reports.verdicts import render_verdict
+lazy from ..usercode.ownership import display_path
 
 
 def print_verdict(output: Output, path: Path, verdict: Verdict) -> Status:
     """Print a plain verdict. This is the printer for worlds that are not in `PRINTERS`."""
-    from ..checkers.verdict import describe, verdict_name
-    from ..reports.verdicts import render_verdict
-    from ..usercode.ownership import display_path
-
     fields = describe(verdict)
     output.show(lambda: render_verdict(display_path(path), fields))
     return output.conclude(verdict_name(verdict), {**fields, "plan": str(path.absolute())})
 
 
 def _print_simulation(output: Output, path: Path, result: ReplayResult) -> Status:
-    from ..reports.summaries import render_replay
-
     output.show(lambda: render_replay(result))
     return _report_claims(output, path, result)
 
 
 def _print_schedule(output: Output, path: Path, result: ScheduleReplayResult) -> Status:
-    from ..reports.schedules import render_schedule_replay
-
     output.show(lambda: render_schedule_replay(result.replayed, result.skipped))
     return _report_claims(output, path, result.replayed)
 
@@ -64,8 +59,6 @@ def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
     )
     if not result.differs:
         return status
-    from ..harness.campaigns.determinism import SERVICE_ADVICE
-
     advice = (
         "does the system use the system clock or its own random number generator? "
         "If the run was saved with PYTHONHASHSEED set, replay it with the same value"

@@ -20,6 +20,7 @@ from ..specs.model import Model
 from ..specs.objects import MODELS, model_named
 from ..usercode.loading import import_code, is_module, load_object, reporting_import_errors, resolve_origin
 from ..usercode.locations import relative_file
+lazy from ..checkers.inference.named_checkers import reject_checker
 
 SUITE_SUFFIX: Final = re.compile(r"(:[^\W\d][\w.]*)?@[a-z][a-z0-9-]*\Z")
 SERVICE_SUFFIX: Final = re.compile(r"(?<=\w):[^\W\d]\w*\Z")
@@ -127,8 +128,6 @@ def import_plugin(origin: str) -> ModuleType:
 def builtin_model(name: str) -> Model[Any]:
     """Return the built-in model for a test that makes its own calls, or raise `UsageError`."""
     if name not in MODELS:
-        from ..checkers.inference.named_checkers import reject_checker  # noqa: PLC0415  # slow to import
-
         reject_checker(name)
     return model_named(name)
 

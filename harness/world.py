@@ -18,6 +18,7 @@ from functools import cached_property
 from importlib import import_module
 from pathlib import Path
 from typing import Any, ClassVar, Final, Generic, Literal, TypeAlias, TypeVar
+lazy from importlib.metadata import entry_points
 
 import msgspec
 
@@ -309,8 +310,6 @@ def load_world(name: str, modules: Iterable[str] = ()) -> AnyWorld:
 
 
 def _load_installed(name: str) -> AnyWorld:
-    from importlib.metadata import entry_points  # noqa: PLC0415  # slow to import, and rarely needed
-
     for point in entry_points(group=ENTRY_POINT_GROUP, name=name):
         world = load_object(point.value)
         if not (isinstance(world, type) and issubclass(world, World)):

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from typing import Final
+lazy from difflib import get_close_matches
 
 SUGGESTED_MAX: Final = 5
 """The maximum number of similar names suggested in an error."""
@@ -109,8 +110,6 @@ def advise(name: str, known: Iterable[str], *, prefix: str = "there are") -> str
 
 def similar_names(name: str, known: Iterable[str]) -> list[str]:
     """Return the names of which `name` is a part between dots, or else the one that it probably misspells."""
-    from difflib import get_close_matches  # noqa: PLC0415  # rarely needed
-
     # The dashes that all options share would make any two of them look alike.
     by_word = {each.lstrip("-"): each for each in known}
     word = name.lstrip("-")

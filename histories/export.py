@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from importlib import import_module
 from typing import Any, Final
+lazy from html import escape
 
 import msgspec
 
@@ -47,8 +48,6 @@ def to_html(events: Iterable[Event]) -> str:
 
 
 def _cells(event: Event) -> str:
-    from html import escape  # noqa: PLC0415  # slow to import
-
     key = "" if event.key is None else to_json(event.key)
     value = "" if isinstance(event.value, Missing) else to_json(event.value)
     parts = (event.index, event.process, event.kind, event.action, key, value)

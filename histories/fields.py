@@ -37,6 +37,8 @@ from .field_names import (
 from .history import History
 from .tally import Tally
 from .values import Map, Value, identity
+lazy from .outcomes.actions import classify_action
+lazy from .outcomes.events import account_for_outcomes
 
 __all__ = [
     "IGNORED_SO_FAR",
@@ -119,15 +121,11 @@ def account_for_fields(history: History, *, checks_failures: bool = False) -> li
     columns = history.columns
     if not columns.extras and not columns.errors:
         return []
-    from .outcomes.events import account_for_outcomes  # noqa: PLC0415  # most small files do not need it
-
     entries = _account_for_extras(history, checks_failures=checks_failures) if columns.extras else []
     return [*entries, *account_for_outcomes(columns, history.pairing, history.lines)]
 
 
 def _account_for_extras(history: History, *, checks_failures: bool) -> list[CoverageEntry]:
-    from .outcomes.actions import classify_action  # noqa: PLC0415  # most small files do not need it
-
     columns = history.columns
     tally, ambiguous = Tally(), defaultdict[str, list[int]](list)
     failed = set[int]() if checks_failures else _events_of_failures(history)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Final, TypeVar, overload
+from typing import Any, Final, TypeVar, overload
 
 import numpy as np
 import numpy.typing as npt
@@ -20,10 +20,9 @@ from .coverage import NO_COVERAGE, Coverage, CoverageEntry
 from .event import Event, Missing, Operation, Process
 from .header import EMPTY_HEADER, Header, NilRead, Order
 from .values import Value, identity
-
-if TYPE_CHECKING:
-    from .formats.codec import PartialHistory
-    from .kept import KeptEvidence
+lazy from .formats.codec import PartialHistory
+lazy from .formats.tables.frames import read_frame
+lazy from .kept import KeptEvidence
 
 __all__ = (
     "ABSENT",
@@ -133,8 +132,6 @@ class History(Sequence[Event]):
             UsageError: `table` is not a table.
             MalformedHistory: A column is missing or a cell is invalid. The message gives the row as a line number.
         """
-        from .formats.tables.frames import read_frame  # noqa: PLC0415  # the readers are slow to import
-
         draft = read_frame(table, columns or {}, header=header)
         return cls.of_draft(draft, draft.header)
 

@@ -6,6 +6,8 @@ import os
 import sys
 from functools import cache
 
+lazy import psutil
+
 
 def parent_pid() -> int:
     """Return the ID of the parent process, cheaply enough to be called for every run."""
@@ -15,6 +17,4 @@ def parent_pid() -> int:
 @cache
 def _first_parent_pid() -> int:
     """Return the parent's ID, which never changes on Windows. There, `os.getppid` takes a snapshot on every call."""
-    import psutil  # noqa: PLC0415  # slow to import
-
     return psutil.Process().ppid()

@@ -16,11 +16,14 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import IO, Any, Final
 
+lazy import psutil
+
+if sys.platform == "linux":
+    lazy import fcntl  # an optional module, which only a user's program needs
+
 if sys.platform == "win32":
     import ctypes
     from ctypes import wintypes
-
-    import psutil
 
 WATCHER: Final = 'read -r _; kill -s KILL -- "-$0"'
 """A script that kills a process group when its input ends."""
@@ -115,8 +118,6 @@ else:
             stack.callback(process.wait)
             stack.callback(signal_group, process, signal.SIGKILL)
             if sys.platform == "linux":
-                import fcntl  # noqa: PLC0415  # an optional module, which only a user's program needs
-
                 fcntl.fcntl(reader, fcntl.F_SETOWN, -process.pid)
                 fcntl.fcntl(reader, fcntl.F_SETSIG, signal.SIGKILL)
                 fcntl.fcntl(reader, fcntl.F_SETFL, os.O_ASYNC)
@@ -143,8 +144,6 @@ else:
 def list_descendants(pid: int) -> list[int]:
     """Return the descendants of a process. On Linux, the cost does not depend on the computer's other processes."""
     if not Path("/proc/thread-self/children").exists():
-        import psutil  # noqa: PLC0415  # slow to import
-
         with suppress(psutil.Error):
             return [each.pid for each in psutil.Process(pid).children(recursive=True)]
         return []

@@ -7,6 +7,9 @@ import io
 import sys
 from typing import Final, TextIO
 
+if sys.platform == "win32":
+    lazy from colorama import just_fix_windows_console
+
 ASCII_SYMBOLS: Final = {
     "✓": "+", "✗": "x", "\N{MULTIPLICATION SIGN}": "x", "…": "~",
     "┌": "/", "│": "|", "└": "\\", "┏": "#", "┃": "#", "┗": "#", "┊": ":", "⋮": ":",
@@ -34,8 +37,6 @@ def configure_streams() -> None:
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors=_ERROR_HANDLER, newline="\n")  # redirected output is the same everywhere
     if sys.platform == "win32":
-        from colorama import just_fix_windows_console  # noqa: PLC0415  # installed only on Windows
-
         just_fix_windows_console()  # the classic console would print escape sequences as text
 
 

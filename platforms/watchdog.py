@@ -11,8 +11,6 @@ Only Linux reports the states of threads. Elsewhere, an interval counts in full 
 almost none.
 """
 
-# ruff: noqa: PLC0415  # psutil is slow to import, and most waits end before the first sample
-
 from __future__ import annotations
 
 import os
@@ -23,6 +21,8 @@ from math import inf
 from threading import get_native_id
 from time import monotonic
 from typing import Final, NamedTuple
+
+lazy import psutil
 
 SAMPLE_S: Final = 0.1
 """The shortest time between two samples."""
@@ -85,8 +85,6 @@ class HangTimer:
 
     def _take_cpu_s(self) -> float:
         """Return the CPU time since the previous sample, including that of children that have ended."""
-        import psutil
-
         previous = self._cpu_s
         self._cpu_s = {}
         for pid in self._pids:
@@ -95,8 +93,6 @@ class HangTimer:
         return sum(total_s - previous.get(pid, total_s) for pid, total_s in self._cpu_s.items())
 
     def _find_descendants(self) -> None:
-        import psutil
-
         self._pids = set(self._roots)
         for pid in self._roots:
             with suppress(psutil.Error):
@@ -109,8 +105,6 @@ class HangTimer:
         return all(map(self._is_blocked, self._pids))
 
     def _is_blocked(self, pid: int) -> bool:
-        import psutil
-
         delayed: set[str] = {psutil.STATUS_RUNNING, psutil.STATUS_DISK_SLEEP}
         if pid in self._roots:  # A program may stop its own children.
             delayed |= {psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP}
@@ -120,8 +114,6 @@ class HangTimer:
         return True
 
     def _had_enough_cpu(self, interval_s: float, used_s: float) -> bool:
-        import psutil
-
         self._find_descendants()
         previous_s = self._idle_s
         idle_s = self._idle_s = float(psutil.cpu_times().idle)

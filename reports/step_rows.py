@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from rich.console import Console, ConsoleOptions
+lazy from rich.text import Text
 
 from ..histories.steps import Change, Effect, Line, Raised, Step, StepRecord, find_subtree, format_tree
 from ..histories.text import counted
@@ -13,10 +16,6 @@ from .compact_values import PARSED_WIDTH_MAX, compact, count_items
 from .salient_fields import fit_value
 from .step_text import format_change, format_compact_change, format_effect, format_outcome, format_step, format_time
 from .text import TEXT_MIN, Prose, cell_text, pad, truncate, width_of
-
-if TYPE_CHECKING:
-    from rich.console import Console, ConsoleOptions
-    from rich.text import Text
 
 INDENT: Final = " " * 7
 WIDTH_MAX: Final = 100
@@ -60,8 +59,6 @@ class StepRows(Prose):
         return ("".join(self._fit(row, WIDTH_MAX)) for row in self.rows)
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
-        from rich.text import Text  # noqa: PLC0415  # output to a pipe does not need rich
-
         for row in self.rows:
             text, place = self._fit(row, min(options.max_width, WIDTH_MAX))
             yield Text.assemble((text, row.style), (place, "cyan"), no_wrap=True, overflow="ignore")

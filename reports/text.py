@@ -2,7 +2,6 @@
 
 rich is imported lazily, because output to a file or a pipe does not need it.
 """
-# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
@@ -11,14 +10,14 @@ from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from rich.cells import cell_len, set_cell_size
+lazy from rich.console import Console, ConsoleOptions, RenderableType
+lazy from rich.text import Text
 
 from ..histories.text import escape
 from ..platforms.terminal import encodable
-
-if TYPE_CHECKING:
-    from rich.console import Console, ConsoleOptions, RenderableType
-    from rich.text import Text
 
 SIGNS: Final = {"upheld": "✓", "refuted": "✗", "undecided": "?"}
 STYLES: Final = {"upheld": "green", "refuted": "bold red", "undecided": "yellow"}
@@ -42,8 +41,6 @@ def verdict_part(outcome: str) -> tuple[str, str]:
 
 def verdict_word(outcome: str) -> Text:
     """Return a verdict's sign and word as styled rich text."""
-    from rich.text import Text
-
     return Text(*verdict_part(outcome))
 
 
@@ -84,8 +81,6 @@ def truncate(text: str, width_max: int) -> str:
     """Truncate text to `width_max` columns of a terminal, ending with an ellipsis."""
     if width_of(text) <= width_max:
         return text
-    from rich.cells import set_cell_size
-
     return set_cell_size(text, width_max - 1) + "…"
 
 
@@ -93,8 +88,6 @@ def width_of(text: str) -> int:
     """Return the number of columns that text takes in a terminal. A Chinese character takes two."""
     if text.isascii():
         return len(text)
-    from rich.cells import cell_len
-
     return cell_len(text)
 
 
@@ -126,8 +119,6 @@ class StyledLine(Prose):
         yield self.plain
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
-        from rich.text import Text
-
         yield Text.assemble(*self.parts, no_wrap=self.is_whole or None, overflow="ignore" if self.is_whole else None)
 
 
@@ -159,8 +150,6 @@ class Indented(Prose):
         return (" " * self.by + escape(line) for line in self.lines)
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[Text]:
-        from rich.text import Text
-
         for line in self.lines:
             text = re.sub(LABEL, "", line)
             indent = " " * self.by + line[: len(line) - len(text)]
@@ -173,7 +162,7 @@ class Indented(Prose):
 class Headed(Prose):
     """A line in two parts. The second moves to its own line if both do not fit."""
 
-    head: Text | StyledLine
+    head: StyledLine | Text  # `dataclass` resolves the first name, which must not be lazy
     rest: str
     style: str = ""
 
@@ -181,8 +170,6 @@ class Headed(Prose):
         yield f"{self.head.plain}  {escape(self.rest)}"
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> Iterator[RenderableType]:
-        from rich.text import Text
-
         head = self.head.parts if isinstance(self.head, StyledLine) else [self.head]
         line = Text.assemble(*head, "  ", (escape(self.rest), self.style))
         if not self.rest or line.cell_len <= options.max_width:

@@ -317,7 +317,8 @@ def one_process() -> Iterator[None]:
         return msgspec.msgpack.encode([run.digest for run in runs])
 
     with pytest.MonkeyPatch.context() as patched:
-        patched.setattr(engines, "create_executor", engine)
+        patched.setattr("upheld.cli.campaigns.create_executor", engine)
+        patched.setattr("upheld.testing.keywords.create_executor", engine)
         patched.setattr(determinism, "_from_fresh_process", told)
         yield
 

@@ -6,6 +6,7 @@ import ast
 import inspect
 import os
 import platform
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -155,3 +156,27 @@ def test_the_tests_run_against_what_is_installed() -> None:
         assert INSTALLED != CHECKOUT
         assert "site-packages" in str(INSTALLED)
     assert str(CHECKOUT) not in sys.path or INSTALLED == CHECKOUT
+
+
+RESOLVE_LAZY_NAMES = """
+import importlib, sys, types
+
+for module in map(importlib.import_module, sys.stdin.read().split()):
+    for name in list(vars(module)):
+        if isinstance(vars(module)[name], types.LazyImportType):
+            getattr(module, name)
+            print(module.__name__, name)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="some modules need Linux")
+def test_every_lazy_import_resolves() -> None:
+    """Python reports a misspelled or circular lazy import only when its name is first used."""
+    paths = [path for path in modules() if re.search(r"(?m)^ *lazy (from|import) ", path.read_text())]
+    names = [".".join(("upheld", *path.relative_to(CHECKOUT).with_suffix("").parts)) for path in paths]
+    text = " ".join(name.removesuffix(".__init__") for name in names)
+    command = [sys.executable, "-c", RESOLVE_LAZY_NAMES]
+    done = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    assert "upheld Register" in done.stdout.splitlines()

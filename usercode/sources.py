@@ -67,7 +67,7 @@ def has_changed(file: str, running: Sequence[CodeType]) -> bool:
         on_disk = set()
     if all(code in on_disk or _is_rewritten_by_pytest(code) for code in running):
         return False
-    import psutil  # noqa: PLC0415  # slow to import
+    import psutil  # noqa: PLC0415  # slow to import, and an import hook must not resolve lazy names
 
     # In an older file, the difference comes from a decorator or an import hook that rewrites code.
     return bool(path.stat().st_mtime > psutil.Process().create_time())

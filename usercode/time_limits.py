@@ -269,7 +269,7 @@ class _Watchdog:
         timer.due = -inf  # try again
 
     def _watch(self, timer: _Timer) -> None:
-        import ctypes  # noqa: PLC0415  # slow to import, and rarely needed
+        import ctypes  # noqa: PLC0415  # slow to import, so do it before the limit expires
 
         while not self._is_removed.wait(timer.delay_s(self._now())):
             if self._now() < timer.due or timer.postpone_if_early(self._now):

@@ -31,6 +31,7 @@ from .registers import RegisterRecord
 from .replicas import STICKY
 from .uncovered import UNKNOWN_START, account_for_duplicates, account_for_reads, cover_final_reads
 from .witness import FinalState
+lazy from .verdicts import check_lists, check_map
 
 ADDS: Final = ("add", "broadcast")
 REMOVES: Final = ("remove",)
@@ -79,8 +80,6 @@ def _visibility(history: History, outside: Outside, edits: Sequence[Edits]) -> V
         reason = "not applicable: an excerpt may lack updates and does not establish quiescence"
         return Undecided(reason, **metadata)
     if edits or is_map(history, actions):
-        from .verdicts import check_lists, check_map  # noqa: PLC0415  # most histories are of other objects
-
         return check_lists(history, edits, outside, metadata) if edits else check_map(history, outside, metadata)
     if actions <= {*ADDS, *REMOVES, READ} and not any(map(_is_scalar_read, history.operations)):
         return _check_collections(history, outside, metadata)

@@ -15,6 +15,8 @@ from .grammar import KEY, RESULT_FIELDS, field, payload
 from .results import interpret_success
 from .view import OperationView
 from .workloads import KnownWorkload, LossCheck, StrongerReading
+lazy from ..invariants import Bank
+lazy from .lost_updates import find_lost_transfer
 
 WRAPPER_FIELDS_MAX: Final = 4
 """The most fields of a message that wraps balances. A larger object is the balances themselves."""
@@ -65,9 +67,6 @@ def reads_balances(view: OperationView) -> bool:
 
 def bank_workload(view: OperationView) -> KnownWorkload:
     """Return the checks of a bank. Transfers can be checked only if the initial balances are known."""
-    from ..invariants import Bank  # noqa: PLC0415  # slow to import
-    from .lost_updates import find_lost_transfer  # noqa: PLC0415
-
     reason = "the history has transfers" if "transfer" in view.actions else "reads return balances"
     note = f"treated as a bank: {reason}"
     if isinstance(view.header.initial, Map):

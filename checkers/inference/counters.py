@@ -20,6 +20,7 @@ from .requests import KEY_FROM_ARGUMENT, envelope_fields
 from .results import set_aside_results
 from .view import NOTHING, OperationView
 from .workloads import Alternative, KnownWorkload
+lazy from ..invariants import Counter as CounterChecker
 
 READ_NAMES: Final = frozenset(
     {"read", "get", "value", "count", "current", "total", "load", "fetch", "balance", "sum", "int-value", "long-value"}
@@ -87,8 +88,6 @@ def infer_counter(view: OperationView, declared: Counter | None = None) -> Known
         or any(each.sign and each.returns != "nothing" for each in meanings.values())
     ):
         return workload
-    from ..invariants import Counter as CounterChecker  # noqa: PLC0415  # slow to import, and rarely needed
-
     increments, decrements = (
         tuple(action for action, meaning in meanings.items() if meaning.sign == sign) for sign in (1, -1)
     )

@@ -4,7 +4,6 @@ The model comes from the caller, or else from the header, or else from the opera
 `OperationView`, which records each of their decisions and builds the interpreted history at the end. The steps for
 rarer objects are imported when they are needed.
 """
-# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
@@ -60,6 +59,15 @@ from .values import interpret_values
 from .versions import infer_versioned
 from .view import OperationView
 from .workloads import WRITE_SET_NAME, KnownWorkload, guess_workload, match_workload, named_workload
+lazy from ...specs.objects.peeking_deque import PeekingDeque
+lazy from .actions import apply_user_actions
+lazy from .banks import bank_workload, interpret_bank, named_bank_workload, reads_balances
+lazy from .convergent import interpret_replicated
+lazy from .locks import infer_lock
+lazy from .queues import check_lengths, infer_queue, suggest_containers
+lazy from .readings import check_reports, compare_readings, is_refuted
+lazy from .sets import interpret_add_results, interpret_set_results
+lazy from .stores import interpret_replies, rewrite_put_if_absent
 
 REGISTER_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "delete", "txn"})
 """The actions of objects that hold a single value per key."""
@@ -118,8 +126,6 @@ def infer(
             history=view.history(), model=resolved, name=model_name(resolved), coverage=view.coverage()
         )
     if for_convergence:
-        from .convergent import interpret_replicated
-
         view, replicated = interpret_replicated(partial(_view_of, history, resolved, actions or {}), resolved)
         if replicated is not None:
             return replace(_result(view, replicated, is_guess=resolved is None), is_replicated=True)
@@ -131,15 +137,11 @@ def infer(
     if resolved is None and not workload.problem and view.actions == {"put", "get"} and not view.has_keys:
         workload = _unless_queue(view, workload, infer(history, "queue", actions=actions))
     if resolved is None and not for_convergence and (workload.problem or _may_be_list(view)):
-        from .convergent import interpret_replicated
-
         own_view, replicated = interpret_replicated(partial(_view_of, history, None, actions or {}), None)
         if replicated is not None and replicated.note and (workload.problem or replicated.edits):
             view, workload = (own_view, KnownWorkload(replicated.name)) if replicated.edits else (view, workload)
             return _refer_to_convergence(view, workload, replicated.note)
     if workload.is_unrecognized:
-        from .queues import suggest_containers
-
         suggestion = suggest_containers(view) or _suggest_omitting(history, actions or {})
         workload = workload._replace(problem=suggestion or workload.problem)
     elif header_model is not None and workload.model is not None and not workload.problem:
@@ -150,8 +152,6 @@ def infer(
 
 def _unless_queue(view: OperationView, store: KnownWorkload, queue: InferenceResult) -> KnownWorkload:
     """Withhold a refutation of a store without keys if a queue, which also has `put` and `get`, allows the history."""
-    from .readings import is_refuted
-
     if len({*view.distinct_results("get")} - {None}) < 2:  # one element shows no order, so it is just a stale read
         return store
     if queue.problem or is_refuted(queue.history, KnownWorkload(queue.name, model=queue.model)):
@@ -196,8 +196,6 @@ def _find_unknown_actions(view: OperationView, model: Model[Any]) -> str:
 def _view_of(history: History, model: Model[Any] | None, actions: Mapping[str, str]) -> OperationView:
     view = OperationView(history)
     if actions:
-        from .actions import apply_user_actions
-
         apply_user_actions(view, actions, _with_peeks(model) if type(model) is Deque else model)
     return view
 
@@ -271,8 +269,6 @@ def _interpret(view: OperationView, model: Model[Any] | None) -> KnownWorkload:
 
 
 def _with_peeks(deque: Model[Any] | None) -> Model[Any]:
-    from ...specs.objects.peeking_deque import PeekingDeque
-
     assert deque is not None
     return PeekingDeque(deque.initial()) if deque.initial() else PeekingDeque()
 
@@ -281,8 +277,6 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     """Interpret the keys, arguments and results of operations that have their standard names."""
     actions, workload = view.actions, None
     if actions and actions <= {"acquire", "release"}:
-        from .locks import infer_lock
-
         return infer_lock(view, model)
     if isinstance(model, Multiset | BoundedQueue):
         interpret_acknowledgements(view, model)
@@ -291,8 +285,6 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
         return named_workload(model)
     if isinstance(model, Bank) or (model is None and _is_bank(view)):
-        from .banks import bank_workload, interpret_bank, named_bank_workload
-
         interpret_bank(view)
         workload = named_bank_workload(view, model) if isinstance(model, Bank) else bank_workload(view)
     elif actions == {"generate"}:
@@ -323,16 +315,12 @@ def _is_bank(view: OperationView) -> bool:
     """Return whether the history has transfers or, without any, only reads of balances that no register could return."""
     may_be_register = not view.is_complete or isinstance(view.header.initial, Map)
     if view.actions == {"read"} and view.results("read") == {Map} and not may_be_register:
-        from .banks import reads_balances
-
         return reads_balances(view)
     return "transfer" in view.actions and view.actions <= Bank.actions
 
 
 def _choose_workload(view: OperationView) -> KnownWorkload:
     if view.actions - {"peek"} and view.actions <= {"enqueue", "dequeue", "peek", "drain"}:
-        from .queues import infer_queue
-
         return infer_queue(view)
     return match_workload(view) or guess_workload(view)
 
@@ -345,31 +333,21 @@ def _interpret_requests(view: OperationView, model: Model[Any] | None) -> KnownW
     interpret_values(view, model)
     account_for_read_arguments(view)
     if "put_if_absent" in view.actions:
-        from .stores import rewrite_put_if_absent
-
         rewrite_put_if_absent(view, model)
     interpret_cas(view)
-    if int in view.results("enqueue", "push", "push_front", "push_back"):
-        from .queues import check_lengths
-
-        if (workload := check_lengths(view, model)) is not None:
-            return workload
+    may_return_lengths = int in view.results("enqueue", "push", "push_front", "push_back")
+    if may_return_lengths and (workload := check_lengths(view, model)) is not None:
+        return workload
     for action in sorted(view.actions & VALUE_ACTIONS - {"add", "append"}):
         set_aside_results(view, action)
     if "add" in view.actions and not isinstance(model, ElementSet):
-        from .sets import interpret_add_results
-
         interpret_add_results(view)
     if view.actions.isdisjoint({"delete", "append", "exists"}):
         return None
-    from .stores import interpret_replies
-
     return interpret_replies(view, model)
 
 
 def _interpret_set(view: OperationView, model: ElementSet | None) -> KnownWorkload:
-    from .sets import interpret_set_results
-
     chosen = model or ElementSet()
     if interpret_set_results(view, model):
         chosen = chosen.reporting_changes()
@@ -402,8 +380,6 @@ def _account_for_constant_results(view: OperationView, workload: KnownWorkload, 
         return
     reporting, reports = find_reports(view, model)
     if reports:
-        from .readings import check_reports
-
         check_reports(view, model, reporting, reports, for_weaker_models=for_weaker_models)
 
 
@@ -414,8 +390,6 @@ def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | Non
     is_empty = is_empty_run(view, model)
     if workload.problem or not (is_empty or workload.alternative or workload.stronger or workload.losses):
         return workload
-    from .readings import compare_readings, is_refuted
-
     if is_empty and is_refuted(view.history(), workload):
         problem = (
             "nothing was proven: no write was invoked, and every read is empty or 0; record a run with writes, or give "

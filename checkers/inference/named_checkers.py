@@ -8,6 +8,8 @@ from typing import Final, NamedTuple
 from ...histories.errors import UsageError
 from .view import OperationView
 from .workloads import KnownWorkload
+lazy from ..invariants import INVARIANTS
+lazy from ..invariants.jepsen import DEFINITIONS
 
 
 class NamedChecker(NamedTuple):
@@ -93,9 +95,6 @@ def reject_checker(name: str) -> None:
 
 def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> KnownWorkload:
     """Return the workload of a named checker, for operations that were interpreted for the workload `guessed`."""
-    from ..invariants import INVARIANTS  # noqa: PLC0415  # slow to import
-    from ..invariants.jepsen import DEFINITIONS  # noqa: PLC0415
-
     named = NAMED_CHECKERS[name]
     is_broadcast = named.invariant in {"set", "set-full"} and view.actions - {"read"} == {"broadcast"}
     if not is_broadcast and (unknown := sorted(view.actions - {*named.actions})):

@@ -15,6 +15,7 @@ from ...specs.objects.kv import KeyValue
 from ...specs.objects.registry import MODELS
 from .decisions import Decision
 from .view import OperationView
+lazy from .vocabularies import resolve_names_by_context, translations
 
 _WORKLOAD_SYNONYMS: Final = {"increment": ("inc", "incr"), "decrement": ("dec", "decr")}
 """Synonyms for the actions that only workload checkers have. Models declare their own."""
@@ -101,8 +102,6 @@ def rename_actions(view: OperationView, model: Model[Any] | None) -> None:
 
 def names_in(model: Model[Any], actions: Collection[str]) -> Mapping[str, str]:
     """Return the model's name for as many of `actions` as one vocabulary has."""
-    from .vocabularies import translations  # noqa: PLC0415  # rarely needed
-
     available = actions_of(model)
     own = {kebab_case(action): action for action in available}
     plain, standard = {action: plain_name(action) for action in sorted(actions)}, standard_names()
@@ -127,8 +126,6 @@ def _guess_names(view: OperationView) -> Mapping[str, str]:
     }
     may_be_queue = {*names.values()} == {"add", "remove"}  # Java's names, if `remove` takes no element
     if may_be_queue or not any({*names.values()} <= action_set for action_set in action_sets()):
-        from .vocabularies import resolve_names_by_context  # noqa: PLC0415  # rarely needed
-
         names = resolve_names_by_context(view, plain, standard) or names
     if {*names.values()} <= _KEY_VALUE_ACTIONS and {*names.values()} & _MAP_ONLY_ACTIONS:
         names = {action: _KEY_VALUE_NAMES.get(name, name) for action, name in names.items()}

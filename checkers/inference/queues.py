@@ -15,6 +15,8 @@ from .decisions import checked, ignored, unchecked
 from .names import names_in, recorded_names
 from .view import OperationView
 from .workloads import Alternative, KnownWorkload, LossCheck, StrongerReading
+lazy from .. import invariants
+lazy from .lost_updates import find_lost_enqueue
 
 _OPPOSITE_ENDS: Final = (
     ({"lpush"}, {"rpop", "brpop"}),
@@ -32,9 +34,6 @@ def infer_queue(view: OperationView) -> KnownWorkload:
     fifo = StrongerReading("a FIFO queue", Queue(), "--model queue", "bag")
     if "peek" in view.actions and "drain" not in view.actions:
         return KnownWorkload("queue", "treated as an unordered queue", model=Bag(), stronger=fifo)
-    from .. import invariants  # noqa: PLC0415  # slow to import
-    from .lost_updates import find_lost_enqueue  # noqa: PLC0415
-
     empty = view.has_action("dequeue") & view.is_ok & ~view.has_value(view.result)
     is_exact = not empty.any()  # the elements of an unordered queue are independent, unless it is found empty
     if "drain" in view.actions:

@@ -19,6 +19,8 @@ from .decisions import interpreted
 from .requests import KEY_FROM_ARGUMENT
 from .result import InferenceResult
 from .view import Codes, OperationView
+lazy from ..versioned.layout import Layout
+lazy from ..versioned.numberings import COUNTER, INCREASING, RecordedChecker
 
 VERSION: Final = "version"
 
@@ -28,9 +30,6 @@ def interpret_version_pairs(view: OperationView, model: Model[Any] | None) -> In
     has_keys = not view.has_keys and _has_versions(view, lambda recorded: _item(recorded, 1))
     if not has_keys and not _has_versions(view, lambda recorded: recorded):
         return None
-    from ..versioned.layout import Layout  # noqa: PLC0415  # slow to import
-    from ..versioned.numberings import COUNTER, INCREASING, RecordedChecker  # noqa: PLC0415
-
     rows = view.has_action(*view.actions)
     if has_keys:
         keys, pairs = _items(view, view.argument, 0), _items(view, view.argument, 1)

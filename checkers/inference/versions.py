@@ -4,8 +4,6 @@ Only the tests in this module run on every history. They read the names of the a
 of the results of writes. The package `checkers/versioned` is imported if one of them finds a sign of versions.
 """
 
-# ruff: noqa: PLC0415  # see above
-
 from __future__ import annotations
 
 import re
@@ -26,6 +24,11 @@ from ...specs.objects.versioned_kv import VersionedKeyValue
 from ...specs.objects.versioned_register import VersionedRegister
 from .result import InferenceResult
 from .view import OperationView
+lazy from ..versioned.check import RevisionChecker
+lazy from ..versioned.numberings import interpret
+lazy from ..versioned.registers import RegisterChecker
+lazy from ..versioned.vocabulary import is_version_field
+lazy from .version_pairs import interpret_version_pairs
 
 _FIELD_SIGN: Final = re.compile(r"(?i)ver|rev|etag|match|generation|index|cas|zxid")
 _WRITE_SIGN: Final = re.compile(r"(?i)put|set|write|txn|store|update|insert|del|remove")
@@ -49,31 +52,23 @@ def infer_versioned(view: OperationView, model: Model[Any] | None) -> InferenceR
     """
     if model is not None and type(model) not in {VersionedKeyValue, VersionedRegister}:
         return None
-    if view.actions <= {"read", "write", "cas"} and view.arguments("write", "cas") == {tuple}:
-        from .version_pairs import interpret_version_pairs
-
-        if (inferred := interpret_version_pairs(view, model)) is not None:
-            return inferred
+    writes_pairs = view.actions <= {"read", "write", "cas"} and view.arguments("write", "cas") == {tuple}
+    if writes_pairs and (inferred := interpret_version_pairs(view, model)) is not None:
+        return inferred
     history = view.history()
     results, arguments = _write_results(history)
     own_form = _model_of_results([history.columns.values[code] for code in results[:SAMPLED_RESULTS_MAX]], history)
-    if own_form is None and (_may_return_previous(history, results, arguments) or _has_version_field(history)):
-        from ..versioned.numberings import interpret
-
-        if (interpretation := interpret(history, model)) is not None:
-            checker, name, entries = interpretation
-            return InferenceResult(history=history, checker=checker, name=name, coverage=entries)
+    has_sign = own_form is None and (_may_return_previous(history, results, arguments) or _has_version_field(history))
+    if has_sign and (interpretation := interpret(history, model)) is not None:
+        checker, name, entries = interpretation
+        return InferenceResult(history=history, checker=checker, name=name, coverage=entries)
     chosen = own_form if model is None else model
     if chosen is None:
         return None
     name = model_name(chosen)
     notes = (f"the model {name} was guessed from the results of the writes",) if model is None else ()
     if isinstance(chosen, VersionedKeyValue):
-        from ..versioned.check import RevisionChecker
-
         return InferenceResult(history=history, checker=RevisionChecker(chosen), name=name, notes=notes)
-    from ..versioned.registers import RegisterChecker
-
     assert isinstance(chosen, VersionedRegister), "no other model gets here"
     return InferenceResult(history=history, checker=RegisterChecker(chosen), name=name, notes=notes)
 
@@ -118,6 +113,4 @@ def _has_version_field(history: History) -> bool:
         return True
     if not any(map(_FIELD_SIGN.search, names)):
         return False
-    from ..versioned.vocabulary import is_version_field
-
     return any(map(is_version_field, names))

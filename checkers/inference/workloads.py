@@ -1,13 +1,12 @@
 """Recognition of standard workloads from their arguments and results, and the choice of a checker for each.
 
-The invariant checkers are slow to import and rarely needed, so each workload imports its own.
+The invariant checkers are slow to import and rarely needed, so they are imported lazily.
 """
-# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from ...histories.coverage import CoverageEntry
 from ...histories.history import History
@@ -23,9 +22,10 @@ from .decisions import Decision
 from .grammar import READ_ACTIONS
 from .names import action_sets
 from .view import NOTHING, OperationView
-
-if TYPE_CHECKING:
-    from ..convergence.edits import Edits
+lazy from ...specs.objects.peeking_deque import PeekingDeque
+lazy from ..convergence.edits import Edits
+lazy from ..invariants import Echo, Logs, LongFork, Set, SetFull, UniqueIds, WriteOrder
+lazy from .lost_updates import find_lost_element, find_lost_write
 
 
 class StrongerReading(NamedTuple):
@@ -131,15 +131,10 @@ def named_workload(model: Model[Any]) -> KnownWorkload:
 
 
 def log() -> KnownWorkload:
-    from ..invariants import Logs
-
     return KnownWorkload("log", "treated as a log: its operations send and poll", checker=Logs())
 
 
 def long_forks() -> KnownWorkload:
-    from ..invariants import LongFork
-    from .lost_updates import find_lost_write
-
     note = "treated as a long-fork test: each key is written once, and read with others"
     return KnownWorkload(
         "long forks",
@@ -194,8 +189,6 @@ def _match_set(view: OperationView) -> KnownWorkload | None:
     is_broadcast = adds == {"broadcast"} and view.results("read") <= NOTHING and not _nothing_answered(view)
     if not is_broadcast and not (adds in ({"add"}, {"broadcast"}) and _returns_type(view, "read", tuple)):
         return None
-    from ..invariants import Set, SetFull
-
     (add,) = adds
     checker = Set(adds=(add,)) if _reads_come_last(view) else SetFull(adds=(add,))
     # A broadcast promises no more than eventual delivery, but a set may promise that every read is current.
@@ -208,8 +201,6 @@ def _match_deque(view: OperationView) -> KnownWorkload | None:
     """Match a deque whose ends are inspected. One without peeks is guessed like any other model."""
     if view.actions.isdisjoint({"peek_front", "peek_back"}):
         return None
-    from ...specs.objects.peeking_deque import PeekingDeque
-
     note = "treated as a deque: the actions name its ends"
     return KnownWorkload("deque", note, model=PeekingDeque()) if view.actions <= PeekingDeque.actions else None
 
@@ -220,9 +211,6 @@ def _match_write_set(view: OperationView) -> KnownWorkload | None:
         return None
     if not _reads_list_writes(view):
         return KnownWorkload("register", problem=_AMBIGUOUS_ARRAYS)
-    from ..invariants import SetFull, WriteOrder
-    from .lost_updates import find_lost_element
-
     note = "treated as a set of writes whose order is checked: reads return arrays of written values"
     option = "--actions write=add --model set"
     current = SetFull(adds=("write",), linearizable=True)
@@ -281,8 +269,6 @@ def _match_unique_ids(view: OperationView) -> KnownWorkload | None:
     if len({*parts}) < len(parts):
         problem = "some results are overlapping arrays, and each could be one ID or several; record IDs as strings"
         return KnownWorkload("unique ids", problem=problem)
-    from ..invariants import UniqueIds
-
     return KnownWorkload(
         "unique ids",
         "treated as a unique ID generator: the only action is generate",
@@ -294,8 +280,6 @@ def _match_unique_ids(view: OperationView) -> KnownWorkload | None:
 def _match_echo(view: OperationView) -> KnownWorkload | None:
     if view.actions != {"echo"}:
         return None
-    from ..invariants import Echo
-
     return KnownWorkload("echo", "treated as an echo service", checker=Echo(), is_exact=True)
 
 

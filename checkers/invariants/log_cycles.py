@@ -13,6 +13,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 
+lazy import networkx as nx
+
 from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
@@ -70,8 +72,6 @@ def _find_cycle(edges: Iterable[tuple[int, int]]) -> list[int]:
     _, remaining = topological_sort(successors)
     if not remaining:
         return []
-    import networkx as nx  # noqa: PLC0415  # slow to import, and needed only for a refutation
-
     graph = nx.DiGraph((before, after) for before in remaining for after in successors[before])
     component = min((each for each in nx.strongly_connected_components(graph) if len(each) > 1), key=len)
     after = min(vertex for vertex in component if vertex >= 0)

@@ -1,5 +1,4 @@
 """Verdicts on isolation levels."""
-# ruff: noqa: PLC0415  # only a refutation needs the explanations
 
 from __future__ import annotations
 
@@ -7,7 +6,9 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import Any, Final, Literal
+
+lazy import networkx as nx
 
 from ... import native
 from ...histories.coverage import CoverageEntry
@@ -39,12 +40,12 @@ from .result import LevelResult
 from .solver import default_step_limit
 from .table import APPEND, WRITE
 from .witness import find_witness_error
-
-if TYPE_CHECKING:
-    import networkx as nx
-
-    from .explain.counterexample import Counterexample
-    from .reference.reads import ReadAnomaly
+lazy from ..causality.decision import decide as decide_causal  # it treats single operations as transactions
+lazy from .explain.anomaly import explain, explain_final_read
+lazy from .explain.counterexample import Counterexample, shrink
+lazy from .graph import build_graph
+lazy from .initial_values import may_be_explained_by_start, with_initial_reads
+lazy from .reference.reads import ReadAnomaly
 
 CHECKER: Final = "isolation"
 
@@ -70,8 +71,6 @@ def decide(history: History, ids: Sequence[str], **options: Any) -> dict[str, Ve
     """Return the verdict on each level in `ids`, with the options of `IsolationCheck`."""
     check = IsolationCheck(history, **options)
     if count_operations(history).keys() != {"txn"}:
-        from ..causality.decision import decide as decide_causal  # it treats single operations as transactions
-
         causal = decide_causal(history, [CAUSAL], outside=check.outside) if CAUSAL in ids else {}
         return {**dict.fromkeys(ids, undecided_on(history, _NEEDS_TRANSACTIONS, checker=CHECKER)), **causal}
     check.run(ids)
@@ -227,8 +226,6 @@ class IsolationCheck:
         Raises:
             UsageError: Isolation levels do not apply to the history.
         """
-        from .graph import build_graph
-
         if self._inapplicable is not None:
             raise UsageError(f"there is no dependency graph; {self._inapplicable.reason}")
         if not (upheld := frontier(self._conclusions()).upheld):
@@ -266,9 +263,6 @@ class IsolationCheck:
         """Return how something outside the history may explain a refutation, or ""."""
         if self.outside == "nothing":
             return ""
-        from .explain.anomaly import explain
-        from .initial_values import may_be_explained_by_start
-
         example = self._counterexample(attempt, level)
         if self.outside == "anything":
             condition = "clients that were not recorded wrote the values read"
@@ -281,8 +275,6 @@ class IsolationCheck:
         return f"this level is violated unless {condition}:\n{explain(example, level)}"
 
     def _counterexample(self, attempt: Attempt, level: Level) -> Counterexample:
-        from .explain.counterexample import Counterexample, shrink
-
         numbers = shrink(attempt.table, attempt.result.core, level, uses_core=self._uses_core)
         return Counterexample(self.encoding.ordered_for(level), attempt.table, numbers)
 
@@ -312,14 +304,9 @@ class IsolationCheck:
             reason = f"the search for a version order stopped after {self._step_limit:,} steps"
             return Undecided(reason, notes=notes, **about).advising(advice)
         if lost := self.durability_anomaly:
-            from .explain.anomaly import explain_final_read
-
             return Refuted(explain_final_read(self.encoding, lost), method="the final reads", notes=notes, **about)
         if not self.explains:
             return Refuted(Anomaly("no-version-order", "No version order satisfies this level."), notes=notes, **about)
-        from .explain.anomaly import explain
-        from .initial_values import with_initial_reads
-
         example = self._counterexample(attempt, level)
         anomaly = explain(example, level)
         if self.outside == "start":

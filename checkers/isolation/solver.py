@@ -1,5 +1,4 @@
 """Decides levels of one table with either backend."""
-# ruff: noqa: PLC0415  # networkx is slow to import
 
 from __future__ import annotations
 
@@ -11,6 +10,8 @@ from ... import native
 from .levels import Level
 from .result import LevelResult, Witness
 from .table import Table
+lazy from .reference.reads import Observations
+lazy from .reference.search import solve
 
 NATIVE_STEPS_MIN: Final = 300_000_000
 NATIVE_STEPS_PER_MICRO_OPERATION: Final = 2_000
@@ -49,9 +50,6 @@ class Solver:
                 level.rule, level.has_sessions, level.has_real_time, min(steps_max, 2**63), [*repeated]
             )
             return LevelResult(Witness(*order) if order else None, frozenset(core), steps)
-        from .reference.reads import Observations
-        from .reference.search import solve
-
         if is_dirty not in self._prepared:
             self._prepared[is_dirty] = Observations(self.table, allows_dirty_reads=is_dirty)
         return solve(self._prepared[is_dirty], level, steps_max)

@@ -13,7 +13,7 @@ only the states that the model suggests (`may_begin`) are tried, and a history t
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 import numpy as np
@@ -26,11 +26,8 @@ from .prepare import OpSignature, SignatureTable
 from .result import StrategyResult
 from .subhistory import Subhistory, step_limit
 from .transitions import START
-
-if TYPE_CHECKING:
-    from .progress import Progress
-    from .search.backend import Backend
-
+lazy from .progress import Progress, Widened
+lazy from .search.backend import Backend
 
 UNSEEN: Final = "a value that no operation has seen"
 """Represents all values that an object may hold and that no result shows."""
@@ -201,8 +198,6 @@ class AssumptionSearch:
         return retried
 
     def _search_widened(self, part: Subhistory, outside: Outside, step: Any, starts: Sequence[int]) -> StrategyResult:
-        from .progress import Progress, Widened  # noqa: PLC0415  # only when needed
-
         widened = Widened(outside, step, starts, step.pure(part) if isinstance(step, _ExternalWrites) else None)
         return self._decide(Progress(part, self._signatures, self._backend, step_limit(part, self._steps_max), widened))
 

@@ -20,7 +20,6 @@ The refutation of a monitor or of order repair is confirmed by a search of the o
 
 A strategy's module is imported when the strategy first runs, because a monitor decides most histories by itself.
 """
-# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
@@ -46,13 +45,17 @@ from .result import SMALL_COUNTEREXAMPLE_MAX, Segment, StrategyResult
 from .subhistory import Subhistory, step_limit
 from .verdicts import VerdictBuilder, refuted_by_rule, refuted_without_search
 from .witness import find_witness_error
+lazy from .. import invariants
+lazy from . import beam, bounds, counting, repair, restart
+lazy from .beam import missing_core_hint
+lazy from .certificates import confirm_counterexample
+lazy from .explain.explanation import Whole, explanations
+lazy from .facts import Facts
+lazy from .progress import BUDGET_DIVISOR, EXPLAIN_OPERATIONS_MAX, Progress, encode_facts
+lazy from .search.backend import Backend, select_backend
 
-if TYPE_CHECKING:
-    from . import bounds
-    from .facts import Facts
-    from .progress import Progress
-    from .search.backend import Backend
-
+if TYPE_CHECKING:  # `dataclass` would resolve a lazy name that begins the type of a field
+    from .bounds import OutOfBounds
 
 EXPLAIN_STEPS_MAX: Final = 20_000
 """Base step limit of the search that explains a monitor's refutation."""
@@ -92,7 +95,7 @@ class Run:
     options: Options
     steps_max: int | None
     monitor: MonitorRun | None = None
-    violation: bounds.OutOfBounds | None = None
+    violation: OutOfBounds | None = None
     is_finished: bool = False
 
     def execute(self, strategies: Sequence[Strategy]) -> Self:
@@ -111,8 +114,6 @@ class Run:
     @cached_property
     def backend(self) -> Backend:
         """The Rust core or the Python fallback."""
-        from .search.backend import select_backend
-
         return select_backend(self.case, self.options.engine, self.options.memory_max)
 
     @cached_property
@@ -121,8 +122,6 @@ class Run:
         return [self._start(each) for each in self.case.subhistories]
 
     def _start(self, subhistory: Subhistory) -> Progress:
-        from .progress import Progress
-
         return Progress(subhistory, self.case.signatures, self.backend, step_limit(subhistory, self.steps_max))
 
     @property
@@ -162,16 +161,12 @@ def _monitor(run: Run) -> None:
 
 
 def _check_bounds(run: Run) -> None:
-    from . import bounds
-
     run.violation = bounds.find_violation(run.case) if run.is_complete else None
     run.is_finished = run.violation is not None
 
 
 def _search_opaque_model(run: Run) -> None:
     """Give the search the whole budget if the model declares nothing that another strategy could use."""
-    from . import counting
-
     model = run.model
     if not counting.is_owned_lock(model) and not any(
         hint(model) for hint in (get_touches, deque_shape, get_state_after, get_states_before)
@@ -181,8 +176,6 @@ def _search_opaque_model(run: Run) -> None:
 
 
 def _count_lock_holders(run: Run) -> None:
-    from . import counting
-
     for progress in run.objects if counting.is_owned_lock(run.model) else ():
         if progress.is_long:
             counting.refute_by_holders(progress)
@@ -203,22 +196,16 @@ def _repair_short(run: Run) -> None:
 
 
 def _beam_search_sums(run: Run) -> None:
-    from . import beam
-
     beam.search_sums([each for each in run.undecided if each.remaining])
 
 
 def _count_elements(run: Run) -> None:
-    from . import counting
-
     for progress in run.objects:
         if progress.is_hard:
             counting.refute_by_elements(progress)
 
 
 def _restart_from_anchor(run: Run) -> None:
-    from . import restart
-
     for progress in run.objects:
         if progress.is_hard:
             restart.restart(progress)
@@ -226,8 +213,6 @@ def _restart_from_anchor(run: Run) -> None:
 
 def _full_search(run: Run) -> None:
     """Search with all remaining steps unless the verdict is known, then restart to narrow down a refutation."""
-    from . import restart
-
     if run.is_complete and any(each.refuted for each in run.results):
         return
     objects = [each for each in run.undecided if each.remaining]
@@ -264,12 +249,8 @@ def _search(backend: Backend, jobs: Sequence[tuple[Progress, int]]) -> None:
 def _repair(objects: Sequence[Progress], outside: Outside = "nothing") -> None:
     if not objects:
         return
-    from .progress import encode_facts
-
     if (encoded := encode_facts(objects, outside)) is None:
         return
-    from . import repair  # slow to import, and not needed for models without facts
-
     facts, jobs = encoded
     if not facts.evicts:
         repair.repair_objects(facts, jobs)
@@ -283,9 +264,6 @@ def _decide_cache(progress: Progress, facts: Facts, encoded: Subhistory) -> None
 
     The relaxed problem is cheap, its refutation holds for the real cache, and its order matches each hit to a put.
     """
-    from . import beam, repair
-    from .progress import BUDGET_DIVISOR
-
     relaxed_facts = facts.without_evictions()
     (relaxed,) = repair.repair_orders(progress.backend.core, relaxed_facts, [(encoded, progress.share(BUDGET_DIVISOR))])
     repair.confirm_proof(progress, relaxed, relaxed_facts, encoded)
@@ -322,8 +300,6 @@ def implied_invariant(model: object) -> Checker | None:
     """Return a single-pass checker of an invariant that every linearizable history of `model` satisfies, if any."""
     if type(model) not in {Counter, Bank}:
         return None
-    from .. import invariants
-
     return invariants.Bank(may_be_negative=True) if type(model) is Bank else invariants.Counter()
 
 
@@ -331,8 +307,6 @@ def invariant_may_be_shorter(verdict: Verdict, model: object) -> bool:
     """Return whether `implied_invariant` may give a shorter counterexample, as a bank's total often does."""
     if type(model) is not Bank:
         return False
-    from . import bounds
-
     return verdict.method == bounds.BY_BOUNDS
 
 
@@ -354,8 +328,6 @@ def check_history(history: History, model: Model[Any], options: Options, notes: 
     else:
         verdict = _explain_monitor(run, notes) if run.violation is None else _explain_bounds(run, run.violation, notes)
     if isinstance(verdict, Refuted) and verdict.anomaly.history is not None:
-        from .certificates import confirm_counterexample
-
         confirm_counterexample(verdict.anomaly.history, model, verdict.method)
     # The Rust core replays the orders of its monitors, but only on its own versions of the built-in models.
     is_replayed = options.engine != "pure" and native.core is not None and is_shipped(model)
@@ -385,12 +357,8 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
     if not is_refuted and all(each.decided for each in results):
         return builder.decided()
     if not is_refuted:
-        from .beam import missing_core_hint
-
         hint = "" if run.backend.core is not None else missing_core_hint(run.case.signatures)
         return builder.undecided(run.steps_max, hint)
-    from .explain.explanation import Whole, explanations
-
     whole = Whole(builder.whole, None if monitor is None or monitor.refuted is None else monitor.refuted_mask)
     for each in explanations(
         run.history, run.case, results, run.backend, assumed.starts, whole, is_summary=run.options.is_summary
@@ -407,8 +375,6 @@ def _is_refuted_alone(part: History, run: Run) -> bool:
 
 def _search_near(run: Run, suspect: int | None, monitor: MonitorRun | None, notes: tuple[str, ...]) -> Verdict:
     """Search a history that is known to be refuted, starting near the operation invoked at event `suspect`."""
-    from . import restart
-
     if suspect is None or not restart.refute_near(run.objects, suspect):
         run.execute(SEARCH_STRATEGIES)
     return _build_verdict(run, monitor, notes)
@@ -417,8 +383,6 @@ def _search_near(run: Run, suspect: int | None, monitor: MonitorRun | None, note
 def _bounds_verdict(
     run: Run, violation: bounds.OutOfBounds, monitor: MonitorRun | None, notes: tuple[str, ...]
 ) -> Refuted:
-    from . import bounds
-
     anomaly = violation.anomaly(run.history, run.model)
     (event,) = (each.completion for each in anomaly.operations if each.invocation == violation.read)
     method = bounds.BY_BOUNDS if monitor is None or monitor.refuted is None else monitor.method
@@ -441,9 +405,6 @@ def _explain_bounds(run: Run, violation: bounds.OutOfBounds, notes: tuple[str, .
 
 def _explain_monitor(run: Run, notes: tuple[str, ...]) -> Verdict:
     """Explain a monitor's refutation by searching the object or its core, or else by the rule that was violated."""
-    from . import bounds
-    from .progress import EXPLAIN_OPERATIONS_MAX
-
     monitor = run.monitor
     assert monitor is not None
     whole, core = monitor.refuted_object, monitor.core(with_writers=True)

@@ -23,6 +23,8 @@ from .check import LinearizabilityCheck
 from .formatting import format_operations
 from .prepare import prepare
 from .subhistory import step_limit
+lazy from .brute_force import search_classes
+lazy from .explain.shrink import STEPS_MAX
 
 
 def check_set_linearizability(checker: LinearizabilityCheck, history: History) -> Verdict:
@@ -43,8 +45,6 @@ def check_set_linearizability(checker: LinearizabilityCheck, history: History) -
         "method": "search",
         "operations": len(by_invocation) - case.failed,
     }
-    from .brute_force import search_classes  # noqa: PLC0415  # slow to import
-
     for subhistory in case.subhistories:
         order, stuck, steps = search_classes(subhistory, case.signatures, step_limit(subhistory, checker.steps_max))
         operations = [by_invocation[index] for index in subhistory.invocation.tolist()]
@@ -69,8 +69,6 @@ def _fewest_elements(history: History, model: Any, last: Operation) -> History:
     For an unbounded container, removing all operations on one element preserves a valid order. Other objects are not
     shrunk.
     """
-    from .explain.shrink import STEPS_MAX  # noqa: PLC0415  # only for refutations
-
     if not isinstance(model, Queue) or isinstance(model, BoundedQueue):
         return history
     groups, remaining = dict[Any, list[Operation]](), STEPS_MAX
@@ -82,8 +80,6 @@ def _fewest_elements(history: History, model: Any, last: Operation) -> History:
 
     def only(retained: Sequence[Any]) -> History:
         return history.without(chain.from_iterable(groups[name] for name in groups.keys() - retained))
-
-    from .brute_force import search_classes  # noqa: PLC0415  # slow to import
 
     def is_stuck_there(retained: Sequence[Any]) -> bool:
         nonlocal remaining

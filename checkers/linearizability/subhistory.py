@@ -9,6 +9,7 @@ import numpy as np
 import numpy.typing as npt
 
 from ...histories.values import Value
+lazy from ..step_limits import scaled_limit
 
 NEVER: Final = 2**63 - 1
 """The completion time of a pending operation."""
@@ -84,6 +85,4 @@ class Subhistory:
 
 def step_limit(subhistory: Subhistory, steps_max: int | None) -> int:
     """Return `steps_max`, or the default step limit for `subhistory` if it is None."""
-    from ..step_limits import scaled_limit  # noqa: PLC0415  # only for a search
-
     return scaled_limit(max(STEPS_MAX, 8 * len(subhistory)) if steps_max is None else steps_max)

@@ -24,6 +24,7 @@ from .prepare import Prepared, call_of
 from .result import SMALL_COUNTEREXAMPLE_MAX, StrategyResult
 from .subhistory import step_limit
 from .witness import Witness
+lazy from ..reads_from.explain import format_assumptions
 
 
 class VerdictBuilder:
@@ -125,8 +126,6 @@ class VerdictBuilder:
 def _describe(assumptions: Assumptions) -> tuple[str, ...]:
     if not assumptions.started_as and not assumptions.foreign:
         return ()
-    from ..reads_from.explain import format_assumptions  # noqa: PLC0415  # rarely needed
-
     return format_assumptions(assumptions.started_as, assumptions.foreign)
 
 

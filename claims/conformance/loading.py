@@ -32,6 +32,7 @@ from .exceptions import with_exception_claim
 from .implementation import Implementation
 from .programs import build_for_program
 from .suite import SERVICE_SUITES, Suite, SuiteClaim
+lazy from .services import build_for_service
 
 PACKAGE: Final = __name__.partition(".")[0]
 
@@ -107,8 +108,6 @@ def _python_module(origin: str) -> ModuleType:
     name = "reference" if f"{source}:{attribute}" == suite.reference else ".".join(filter(None, (stem, attribute)))
     name, implementation = f"{name}-as-{suite.name}", suite.prepare(target)
     if isinstance(implementation, Implementation) and isinstance(implementation.nodes, Service):
-        from .services import build_for_service  # noqa: PLC0415  # only services need it
-
         reference = f"{source}:{variable}{'.nodes' if target is implementation else ''}"
         return _as_module(origin, *build_for_service(suite, name, implementation, reference))
     return _as_module(origin, *build_described(suite, name, implementation))

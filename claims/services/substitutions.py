@@ -8,15 +8,14 @@ from functools import partial
 
 from ...harness.system import Variant
 from ...histories.coverage import REWRITTEN_PATH, SUBSTITUTION, CoverageEntry
+lazy from ...harness.services.machines.host import ServiceHost
+lazy from ...harness.services.machines.programs import list_rewritten_paths
 
 
 def substitution_entries(variant: Variant) -> Iterator[CoverageEntry]:
     """Yield an entry for each substitution, for the services that were left out, and for each rewritten path."""
     if not variant.is_service:
         return
-    from ...harness.services.machines.host import ServiceHost  # noqa: PLC0415  # only for services
-    from ...harness.services.machines.programs import list_rewritten_paths  # noqa: PLC0415
-
     host = variant.host
     if not (isinstance(host, ServiceHost) and host.described and host.cluster and (project := host.cluster.project)):
         return

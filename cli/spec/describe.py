@@ -17,15 +17,15 @@ from ..output import Output
 from ..specifications import load_specification, parse_bounds, report_user_errors
 from ..status import Status
 from .parameters import BoundsOption, MutantOption, ProtocolArgument
+lazy from ...reports.protocols import ProtocolDescription, draw_states, protocol_row, protocol_table
+lazy from ...reports.text import indented
+lazy from ...specs.maps import MAPPING_MODULES
+lazy from ...specs.protocols import rules_of
+lazy from ...specs.protocols.registry import PROTOCOL_MODULES, specification
 
 
 def list_protocols(output: Output) -> Status:
     """List the built-in protocol specifications and trace mappings."""
-    from ...reports.protocols import protocol_row, protocol_table
-    from ...reports.text import indented
-    from ...specs.maps import MAPPING_MODULES
-    from ...specs.protocols.registry import PROTOCOL_MODULES, specification
-
     rows = [protocol_row(specification(name)) for name in PROTOCOL_MODULES]
     output.show(lambda: protocol_table(rows))
     output.show(lambda: indented([f"mappings: {', '.join(MAPPING_MODULES)}"], "dim"))
@@ -41,9 +41,6 @@ def show(
     Shows its bounds, actions, fairness, properties, initial and final states and mutants, and draws the state graph if
     it is small.
     """
-    from ...reports.protocols import ProtocolDescription, draw_states
-    from ...specs.protocols import rules_of
-
     specification = load_specification(protocol)
     with report_user_errors(specification.protocol):
         overrides = parse_bounds(bounds or [])

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import sys
 from contextlib import redirect_stdout
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 import click
 
@@ -26,9 +26,10 @@ from ..shared_options import SharedOptions, Use, takes_shared_options
 from ..specifications import parse_bounds
 from ..status import Status
 from .parameters import BoundsOption, ConfigOption, LabelsOption, MutantOption, protocols
-
-if TYPE_CHECKING:
-    from ...harness.model_based.world import SpecTestResult
+lazy from ...checkers.verdict import Refuted, describe, verdict_name
+lazy from ...harness.model_based.check import check_implementation
+lazy from ...harness.model_based.world import SpecTestResult
+lazy from ...reports.model_based import render_spec_test
 
 _DRIVER_COMMAND: Final = "upheld.driver_command"
 """The key in click's context of the words after `--`."""
@@ -83,9 +84,6 @@ def spec_test(
     Plays behaviors of the specification through a driver, and compares the states after each step. The driver is a
     Python class, or a COMMAND that speaks JSON lines. A failure is shrunk and saved for `upheld replay`.
     """
-    from ...checkers.verdict import Refuted, describe
-    from ...harness.model_based.check import check_implementation
-
     subject = specifications[0]
     with output.progress(f"loading {subject}") as line, redirect_stdout(sys.stderr):  # a driver may print
         result = check_implementation(
@@ -119,9 +117,6 @@ def print_spec_test(
     output: Output, result: SpecTestResult, *, details: bool = False, is_replay: bool = False
 ) -> Status:
     """Print the result of a test or a replay, and return the exit status."""
-    from ...checkers.verdict import verdict_name
-    from ...reports.model_based import render_spec_test
-
     output.show(lambda: render_spec_test(result, details=details, is_replay=is_replay))
     return output.conclude(verdict_name(result.verdict), result.to_json() if output.json else {})
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import cached_property
 from typing import IO, Any, Protocol, Self
+lazy import tempfile
 
 import msgspec
 
@@ -116,8 +117,6 @@ class PageFile:
 
     @cached_property
     def _file(self) -> IO[bytes]:
-        import tempfile  # noqa: PLC0415  # slow to import
-
         return self._context.enter_context(tempfile.TemporaryFile())
 
     def put(self, page: Any) -> None:
@@ -126,8 +125,6 @@ class PageFile:
         Raises:
             UsageError: The temporary file cannot be written.
         """
-        import tempfile  # noqa: PLC0415  # slow to import
-
         try:
             self._offsets.append(self._file.seek(0, os.SEEK_END))
             pickle.dump(page, self._file, pickle.HIGHEST_PROTOCOL)

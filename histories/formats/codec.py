@@ -6,7 +6,7 @@ from array import array
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Final, Literal, Protocol, TypeAlias
+from typing import Any, Final, Literal, Protocol, TypeAlias
 
 import msgspec
 import numpy as np
@@ -31,9 +31,7 @@ from .lookalikes import Lookalikes
 from .parsing.dates import DateOrder
 from .parsing.key_value_pairs import TRANSACTION, are_pairs, split_pairs
 from .transactions import NO_INVOCATION, REUSED_PROCESS, OmittedFields, find_reuses, find_uninvoked, insert_invocations
-
-if TYPE_CHECKING:
-    from ..outcomes.events import TypeOverrider
+lazy from ..outcomes.events import TypeOverrider
 
 FailedCas: TypeAlias = Literal["drop", "observe"]
 StartRows: TypeAlias = Literal["paired", "pending"]
@@ -173,8 +171,6 @@ class PartialHistory:
             UsageError: A meaning is unknown.
         """
         if outcomes:
-            from ..outcomes.events import TypeOverrider  # noqa: PLC0415  # rarely needed
-
             self.outcomes = parse_overrides(outcomes)
             self._overrider = TypeOverrider(self.outcomes, self.tally)
 

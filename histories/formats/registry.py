@@ -17,6 +17,7 @@ from .json.objects import first_object
 from .line_based.fields import FIELDS
 from .log_lines import LONG_HEAD_BYTES, is_log_line, try_decode
 from .sampling import sample_log_lines, sample_starts
+lazy from . import embedded_events
 
 C = TypeVar("C", bound=Codec)
 
@@ -186,8 +187,6 @@ def _detect_rows(lines: Sequence[bytes], codecs: Sequence[Codec], columns: Mappi
 
 def _detect_embedded(source: Source, head: bytes, lines: Sequence[bytes], codecs: Sequence[Codec]) -> Codec | None:
     """Detect the format of events that are nested in an object, or embedded in the sampled `lines` of a log."""
-    from . import embedded_events  # noqa: PLC0415  # only for logs
-
     anchored, log = [codec for codec in codecs if codec not in _ANY_LINE], b"".join(lines)
     if (at := json_array.find_event_list(head) or edn_events.find_event_list(head)) and (
         detected := _first_match(anchored, head[at:])

@@ -17,6 +17,7 @@ from .json.jsonl import add_header, decode_object, encode_header
 from .line_based.fields import decode
 from .line_based.reader import read_lines
 from .line_based.writer import format_lines, optional_field, time_field, trailing_fields
+lazy from .short_fast_path import PlainLines
 
 NAME = "short"
 
@@ -35,8 +36,6 @@ def recognize(head: bytes) -> bool:
 
 
 def read(source: Source, draft: PartialHistory) -> None:
-    from .short_fast_path import PlainLines  # noqa: PLC0415  # not needed for detection
-
     read_lines(source, draft, _line, PlainLines().add, closed=False)
 
 

@@ -3,8 +3,6 @@
 Each library is imported when a file needs it, so that reading an uncompressed file imports none.
 """
 
-# ruff: noqa: PLC0415
-
 from __future__ import annotations
 
 import io
@@ -12,6 +10,11 @@ import zlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import IO, BinaryIO, Final, TypeAlias
+lazy import bz2
+lazy import gzip
+lazy import lzma
+lazy import zipfile
+lazy from compression import zstd
 
 from ..errors import input_error
 from .chunks import PIECE_BYTES, stream_of
@@ -43,20 +46,12 @@ def decompress(
     magic, errors = stream.peek(_MAGIC_BYTES), UNREADABLE
     open_: Decompressor
     if magic.startswith(b"\x1f\x8b"):
-        import gzip
-
         open_ = gzip.open
     elif magic.startswith(b"\x28\xb5\x2f\xfd"):
-        from compression import zstd
-
         open_, errors = zstd.ZstdFile, (*UNREADABLE, zstd.ZstdError)
     elif magic.startswith(b"\xfd7zXZ\0"):
-        import lzma
-
         open_, errors = lzma.open, (*UNREADABLE, lzma.LZMAError)
     elif magic.startswith(b"BZh") and magic[4:10] == b"1AY&SY":
-        import bz2
-
         open_ = bz2.open
     elif magic.startswith((b"PK\3\4", b"PK\5\6")):
         with _zip_errors_as_os_errors():
@@ -68,8 +63,6 @@ def decompress(
 
 def _open_member(stream: io.BufferedReader, path: str, limits: Limits, is_wanted: IsWanted) -> io.BufferedReader:
     """Open the zip file's only member, or else its only wanted member."""
-    import zipfile
-
     file = stream if stream.seekable() else _copy(stream, path, limits)
     archive_bytes, archive = file.seek(0, io.SEEK_END), zipfile.ZipFile(file)
     names = [info.filename for info in archive.infolist() if not info.is_dir() and not _is_hidden(info.filename)]
@@ -100,9 +93,6 @@ def _member_pieces(member: IO[bytes]) -> Iterator[bytes]:
 @contextmanager
 def _zip_errors_as_os_errors() -> Iterator[None]:
     """Convert the exceptions for a corrupt zip file, so that callers can catch them without importing `zipfile`."""
-    import lzma
-    import zipfile
-
     try:
         yield
     except (lzma.LZMAError, zipfile.BadZipFile) as error:

@@ -18,6 +18,7 @@ from ..formats.third_party import etcd
 from ..io.encodings import MixedEncodings
 from ..io.sources import DEFAULT_LIMITS, PIECE_BYTES, Limits, Source, open_source
 from ..values import Map, to_json
+lazy from ..formats.parsing.edn import EdnReader
 
 # --- Jepsen's `store/<test>/<time>/`, which holds one history in several formats, and the test's results
 
@@ -89,8 +90,6 @@ def jepsen_result(history: Path | str, limits: Limits = DEFAULT_LIMITS) -> Jepse
 
 
 def _forms(path: Path, limits: Limits) -> Iterator[Any]:
-    from ..formats.parsing.edn import EdnReader  # noqa: PLC0415  # slow to import
-
     reader = EdnReader(depth_max=limits.depth_max)
     with open_source(path, limits) as source:
         for piece in source.pieces():

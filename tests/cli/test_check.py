@@ -218,7 +218,7 @@ def test_a_verdict_is_not_lost_when_it_cannot_be_drawn(
     def fail(*_: object) -> None:
         raise ValueError("out of ink")
 
-    monkeypatch.setattr("upheld.reports.verdicts.render_verdict", fail)
+    monkeypatch.setattr("upheld.cli.check.render_verdict", fail)
     result = upheld("check", write("stale.txt", STALE))
     assert result.status == 1
     assert "1 history: 1 refuted" in result.out

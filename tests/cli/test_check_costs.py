@@ -9,7 +9,7 @@ from unittest.mock import patch
 import pytest
 
 from upheld import Linearizable, Upheld, native, read_history
-from upheld.checkers.linearizability import LinearizabilityCheck, certificates
+from upheld.checkers.linearizability import LinearizabilityCheck, certificates, portfolio
 from upheld.histories.columnar.columns import SHORT_COLUMN_MAX
 
 STALE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null\n"
@@ -20,8 +20,8 @@ def test_a_directory_confirms_counterexamples_but_adds_notes_only_if_they_are_pr
         Path(name).write_text(STALE)
     with (
         patch.object(LinearizabilityCheck, "_null_read_advice", side_effect=AssertionError),
-        patch("upheld.checkers.weakest.find_weakest_violated", side_effect=AssertionError),
-        patch.object(certificates, "confirm_counterexample", wraps=certificates.confirm_counterexample) as confirm,
+        patch("upheld.checkers.assess.find_weakest_violated", side_effect=AssertionError),
+        patch.object(portfolio, "confirm_counterexample", wraps=certificates.confirm_counterexample) as confirm,
     ):
         brief = upheld("check", "a.txt", "b.txt")
     assert (brief.status, confirm.call_count) == (1, 2)

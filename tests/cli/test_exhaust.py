@@ -158,6 +158,7 @@ def test_renewed_results_are_shown_without_a_store_and_for_this_code_alone(uphel
     scope = Scope(
         name="tiny", bounds={"nodes": 2, "timers": 0}, clients=[transaction_scopes.CROSS_SHARD_TXN], claims=["txn.ac1"]
     )
+    monkeypatch.setattr("upheld.cli.exhaust.SHIPPED", tmp_path / "results.json")
     monkeypatch.setattr(kept, "SHIPPED", tmp_path / "results.json")
     monkeypatch.delitem(shipped.SCOPES, "raft-kv")
     monkeypatch.setitem(shipped.SCOPES, "transactions", (scope,))

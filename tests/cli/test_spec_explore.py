@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -116,6 +117,6 @@ def test_an_option_without_effect_is_refused(options: str, upheld: Callable[...,
 
 
 def test_jobs_fall_back_to_one_process_without_fork(upheld, monkeypatch):
-    monkeypatch.setattr("upheld.checkers.exploration.forks.CAN_FORK", False)
+    monkeypatch.setattr(import_module("upheld.cli.spec.explore"), "CAN_FORK", False)
     result = upheld("spec", "explore", "two-phase", "--jobs", "2")
     assert (result.status, "exploring in one process" in result.err) == (0, True)

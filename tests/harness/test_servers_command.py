@@ -81,7 +81,7 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
         verdict, anomaly=replace(verdict.anomaly, explanation=explain_with_faults(verdict.anomaly, faults))
     )
     monkeypatch.setattr(
-        "upheld.harness.servers.world.run_on_new_cluster",
+        "upheld.cli.live.run_on_new_cluster",
         lambda config, *_: ServersResult(verdict, Path("runs/live/1"), config),
     )
     monkeypatch.setattr("upheld.cli.output.UNLIMITED_WIDTH", width)

@@ -93,7 +93,7 @@ ON_WINDOWS = {
 }
 """The members of those modules that are known to exist there. Add others after a look at Python's documentation."""
 
-IMPORT = re.compile(r"\n *(?:import ([\w.]+)|from ([\w.]+) import (\([^)]*|.*))")
+IMPORT = re.compile(r"\n *(?:lazy )?(?:import ([\w.]+)|from ([\w.]+) import (\([^)]*|.*))")
 
 
 def read_sources() -> dict[str, str]:

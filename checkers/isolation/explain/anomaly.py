@@ -14,6 +14,7 @@ from .counterexample import Counterexample
 from .hints import hints_on
 from .names import classify, name_with_predicates, summarize
 from .sentences import Sentences
+lazy from ..reference.search import Search, StepLimitReached
 
 LINES_MAX: Final = 30
 """The number of transactions, of edges and of inferred orders that an explanation lists."""
@@ -70,8 +71,6 @@ def explain_final_read(encoding: Encoding, anomaly: ReadAnomaly) -> Anomaly:
 
 def _derive_cycle(observed: Observations, level: Level) -> Cycle:
     """Return a forbidden cycle that begins with an rw edge if it has one, or no edges if the step limit was reached."""
-    from ..reference.search import Search, StepLimitReached  # noqa: PLC0415  # networkx is slow to import
-
     try:
         cycle = Search(observed, level, EXPLAIN_STEPS_MAX, STEPWISE_PAIRS_MAX).run()
     except StepLimitReached:

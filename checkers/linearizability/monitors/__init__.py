@@ -23,19 +23,7 @@ undecided. A monitor module defines:
 Monitors are registered in `ALGORITHMS` and in `native/src/monitors/mod.rs`.
 """
 
-from typing import TYPE_CHECKING, Any
-
 from .run import MonitorRun, run_monitor
-
-if TYPE_CHECKING:
-    from .algorithms import ALGORITHMS
+lazy from .algorithms import ALGORITHMS  # it imports every monitor
 
 __all__ = ["ALGORITHMS", "MonitorRun", "run_monitor"]
-
-
-def __getattr__(name: str) -> Any:
-    if name != "ALGORITHMS":
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from .algorithms import ALGORITHMS  # noqa: PLC0415  # imports every monitor
-
-    return ALGORITHMS

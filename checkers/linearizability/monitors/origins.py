@@ -9,6 +9,7 @@ import numpy as np
 from .encoding import EncodedHistory
 from .lists import Integers
 from .operations import NULL, Encoding, OpKind
+lazy from .containers import TAKE
 
 
 def with_origins(columns: EncodedHistory, kinds: Iterable[OpKind], rows: Integers, core: Iterable[int]) -> list[int]:
@@ -34,8 +35,6 @@ def with_origins(columns: EncodedHistory, kinds: Iterable[OpKind], rows: Integer
 
 def with_elements(columns: EncodedHistory, rows: Integers, core: list[int]) -> list[int]:
     """Return a container's core plus all other operations on its elements and all pending takes."""
-    from .containers import TAKE  # noqa: PLC0415  # only for containers
-
     elements = np.setdiff1d(np.concatenate((columns.first[core], columns.result[core])), [NULL])
     is_pending_take = (columns.ended[rows] < 0) & (columns.kind[rows] == TAKE)
     return [

@@ -13,6 +13,9 @@ from typing import Final
 
 from .operations import Core, Encoding, Linearization, Operations, OpKind
 from .register_ops import CAS, READ, SWAP, WRITE, has_invalid_result
+lazy from . import duplicate_writes
+lazy from .failed_cas import insert_failed_cas
+lazy from .unique_writes import UniqueWrites, WriteConflict
 
 METHOD: Final = "matching reads with writes"
 OP_KINDS: Final = {
@@ -25,10 +28,6 @@ OP_KINDS: Final = {
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
-    from . import duplicate_writes  # noqa: PLC0415  # not needed with the Rust core
-    from .failed_cas import insert_failed_cas  # noqa: PLC0415
-    from .unique_writes import UniqueWrites, WriteConflict  # noqa: PLC0415
-
     invalid = next((each for each in range(len(operations)) if has_invalid_result(operations, each)), None)
     if invalid is not None:
         return Core([invalid])

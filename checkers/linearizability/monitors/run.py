@@ -20,6 +20,8 @@ from . import python_backend, register, rust_backend
 from .encoding import EncodedHistory, encode_history
 from .origins import with_elements, with_origins
 from .values import NotEncodable
+lazy from . import log_matching
+lazy from .algorithms import ALGORITHMS
 
 Integers = npt.NDArray[np.int64]
 Mask = npt.NDArray[np.bool_]
@@ -205,8 +207,6 @@ def _find_algorithm(kind: str) -> ModuleType | None:
     """Return the monitor for a kind of object. Registers, the most common kind, do not import the other monitors."""
     if kind == "register":
         return register
-    from .algorithms import ALGORITHMS  # noqa: PLC0415  # slow to import
-
     return ALGORITHMS.get(kind)
 
 
@@ -226,8 +226,6 @@ def run_monitor(history: History, model: Model[Any], engine: str | None) -> Moni
         is_native = native.core is not None and engine != "pure"
         outputs = rust_backend.decide(columns, acts.kind) if is_native else python_backend.decide(columns, algorithm)
         if acts.kind == "log":
-            from . import log_matching  # noqa: PLC0415  # only for logs
-
             outputs = python_backend.decide_remaining(columns, log_matching, outputs)
         return MonitorRun(history, columns, algorithm, outputs)
     return None

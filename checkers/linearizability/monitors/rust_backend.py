@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from functools import partial
 from typing import Any, Final
+lazy from multiprocessing.pool import ThreadPool  # its threads do not block exit
 
 import numpy as np
 
@@ -26,8 +27,6 @@ def decide(columns: EncodedHistory, algorithm: str) -> list[MonitorResult]:
     count = min(len(columns.kind) // OPERATIONS_PER_THREAD_MIN, len(columns.keys))
     if not count:
         return _decide_share(columns, algorithm, 1, 0)
-    from multiprocessing.pool import ThreadPool  # noqa: PLC0415  # slow to import; its threads do not block exit
-
     count = min(count, os.cpu_count() or 1)
     with ThreadPool(count) as pool:
         shares = pool.map(partial(_decide_share, columns, algorithm, count), range(count))

@@ -11,6 +11,7 @@ import msgspec
 from ...commands.containers import Project
 from ...commands.description import ClusterDescription, read_names, require_option
 from ...commands.node_names import node_for_service
+lazy from .projects import resolve_project
 
 CLUSTER_OPTIONS: Final = ("ready", "setup", "leader", "as_executable", "prepare_once")
 """The options of `from_command` that a compose file does not replace."""
@@ -40,8 +41,6 @@ def describe_project(
         # A machine has no compose and other variables. It uses only the service under test, whatever else the file has.
         project = msgspec.json.decode(booted, type=Project) if booted else Project(containers={})
     else:
-        from .projects import resolve_project  # noqa: PLC0415  # machines must not pay for it
-
         arguments = {
             "images": dict(images),
             "replace": {name: each for name, each in replace.items() if name not in stand_ins},

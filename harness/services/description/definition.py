@@ -25,11 +25,12 @@ from ...commands.node_names import format_choices, list_nodes, resolve_alias
 from ...commands.server import Server, takes_server
 from ...fault_names import split_faults
 from ..machine import Machine, ServiceCall
+lazy from ..observed import ObservedRun
+lazy from .composed import CLUSTER_OPTIONS, describe_project
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # `dataclass` would resolve a lazy name that begins the type of a field
     from ....specs.model import Model
     from ...system import Workload
-    from ..observed import ObservedRun
 
 Check: TypeAlias = Callable[["ObservedRun"], object]
 
@@ -390,8 +391,6 @@ class Service:
         Raises:
             UsageError: An argument is invalid, or a service cannot run.
         """
-        from .composed import CLUSTER_OPTIONS, describe_project  # noqa: PLC0415  # other services must not pay for it
-
         caller = Path(sys._getframe(1).f_globals.get("__file__", "<stdin>")).resolve()  # noqa: SLF001  # as above
         known = [*CLUSTER_OPTIONS, *(each.name for each in fields(cls) if each.kw_only and each.name != "nodes")]
         if unknown := options.keys() - known:

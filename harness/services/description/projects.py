@@ -21,6 +21,7 @@ from ...commands.containers import Project
 from ...compose.config import read_inputs
 from ..versions import digest_file
 from .project_files import list_project_files
+lazy from ...compose.reading import read_project
 
 REFERENCE: Final = re.compile(
     r"""(?m)\$\$|\$\{?([A-Za-z_]\w*)|(?:^|[-\[{,])[ "']*([A-Z_][A-Z0-9_]*)["':]* *(?=$|[,\]}])"""
@@ -55,8 +56,6 @@ def resolve_project(caller: Path, files: Sequence[Path], arguments: Mapping[str,
     key = str(caller), _with_marks(request, here)
     if key in RECEIVED:
         return _noting_secrets(_restore(DERIVED[key], here))
-
-    from ...compose.reading import read_project  # noqa: PLC0415  # workers must not pay for it
 
     project = _noting_secrets(read_project(files, **arguments))  # first, so that no secret of the shell is recorded
     DERIVED[key] = _derive(project, here, files[0].parent, _find_variables(files, request))

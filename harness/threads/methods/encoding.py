@@ -66,7 +66,7 @@ class Stub:
         return self._return() if self.is_async else _copy(self.result)
 
     async def _return(self) -> Any:
-        import asyncio  # noqa: PLC0415  # slow to import
+        import asyncio  # noqa: PLC0415  # slow to import, and `lazy` would first resolve inside a run
 
         await asyncio.sleep(0)
         return _copy(self.result)

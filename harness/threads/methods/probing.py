@@ -24,6 +24,7 @@ from .encoding import EarlierResult
 from .members import is_factory
 from .programs import Method, creation, draw_argument
 from .signatures import Signature, Signatures
+lazy from .sampling import sample_type
 
 CREATIONS: Final = 24
 """The number of argument lists that are drawn for the factory."""
@@ -123,8 +124,6 @@ class Prober:
             if is_concrete:
                 values += Prober(kind, self._probe, {}, self._seed, self._samples).instances()
             if not values and (not is_concrete or is_dataclass(kind)):
-                from .sampling import sample_type  # noqa: PLC0415  # slow to import
-
                 values += sample_type(annotation, self._seed)
         return self._samples[key]
 

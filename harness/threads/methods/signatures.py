@@ -21,6 +21,7 @@ from ..caller import CREATE
 from .domains import Domain, Role, alternatives, domain_of, one_of
 from .encoding import EarlierResult, Stub
 from .members import PLAIN_DATA, is_required, parameters_of
+lazy from .sampling import sample
 
 
 def _words(words: str) -> Callable[[str], Any]:
@@ -326,8 +327,6 @@ def _values_of(name: str, source: Any, seed: int) -> list[Any]:
     """Return the values of one of the user's arguments."""
     strategies = sys.modules.get("hypothesis.strategies")
     if strategies and isinstance(source, strategies.SearchStrategy):
-        from .sampling import sample  # noqa: PLC0415  # slow to import
-
         try:
             return sample(source, seed)
         except IncompatibleLibrary:

@@ -4,17 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import Final, TypeAlias
 
 from ...errors import MalformedHistory
 from ...io.sources import Source, lines_of
 from ..codec import OTHER_LOG_LINES, PartialHistory
 from ..log_lines import is_log_line
 from .native_lines import NativeLines
-
-if TYPE_CHECKING:
-    from .truncation import TruncatedWord
-
+lazy from ..embedded_events import extract_event
+lazy from .truncation import TRUNCATION_HINT, TruncatedWord, find_truncated_word
 
 Parse: TypeAlias = Callable[[bytes, int, PartialHistory], None]
 BulkParser: TypeAlias = Callable[[Sequence[bytes], int, PartialHistory], bool]
@@ -88,8 +86,6 @@ def read_bisecting(
 
 def skip_other_output(line: bytes, number: int, draft: PartialHistory, head: bytes) -> bool:
     """Skip a line among bare events if it has no event and the file is a log. Return whether it was skipped."""
-    from ..embedded_events import extract_event  # noqa: PLC0415  # only for logs
-
     log, text = draft.log_lines, line.decode(errors="replace")
     if draft.record is not None or not extract_event(line + b"\n").isspace():
         return False
@@ -121,8 +117,6 @@ def _read_last(line: bytes, number: int, draft: PartialHistory, parse: Parse, *,
         draft.skip_or_raise(_truncation_error(problem, number, draft) if is_truncated else problem.located(line=number))
         return
     message = f"the last line has no newline and may be truncated: {truncated.word} may be the start of a longer word"
-    from .truncation import TRUNCATION_HINT  # noqa: PLC0415  # rarely needed
-
     draft.skip_or_raise(MalformedHistory(message, line=number, hint=TRUNCATION_HINT))
 
 
@@ -133,8 +127,6 @@ def _find_truncation(line: bytes, number: int, draft: PartialHistory, parse: Par
     if not len(scratch):
         return None
     event = scratch.finish().event(0)
-    from .truncation import find_truncated_word  # noqa: PLC0415  # rarely needed
-
     return find_truncated_word(line.decode(errors="replace"), event, draft)
 
 

@@ -24,6 +24,7 @@ from ..json.jsonl import decode_object
 from ..json.objects import first_object, lines_of_elements
 from ..parsing.headings import Headings, name_of
 from .record_table import RecordTable
+lazy from .frames import add_frame
 
 _NAME: Final = rb'"(?:[^"\\]|\\.)*"\s*:\s*'
 _LABEL: Final = rb'"-?\d[^"]*"\s*:\s*'
@@ -60,8 +61,6 @@ def read_document(source: Source, draft: PartialHistory, is_row: IsRow) -> None:
     Raises:
         MalformedHistory: The object is not a table, or holds several.
     """
-    from .frames import add_frame  # noqa: PLC0415  # not needed for detection
-
     text = b"".join(source.pieces())
     document = decode_object(text)
     if (frame := _frame(document)) is not None:

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...event import MISSING
 from ..codec import PartialHistory
 from ..parsing.headings import Headings
 from .text_rows import BATCH_ROWS, HELD_BACK_ROWS
-
-if TYPE_CHECKING:
-    from .column_table import Cells, RowBatch
+lazy from .column_table import Cells, ColumnTable, RowBatch, store_batches
+lazy from .rows import add_table
 
 
 class RecordTable:
@@ -55,9 +54,6 @@ class RecordTable:
 
     def end(self) -> None:
         """Add all rows to the history."""
-        from .column_table import ColumnTable, RowBatch, store_batches  # noqa: PLC0415  # not needed for detection
-        from .rows import add_table  # noqa: PLC0415  # not needed for detection
-
         headings = self.headings
 
         def batches() -> Iterator[RowBatch]:

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ..codec import PartialHistory
 from ..parsing.cells import format_cell
 from ..parsing.headings import Headings
-
-if TYPE_CHECKING:
-    from .column_table import RowBatch
+lazy from .column_table import ColumnTable, RowBatch
+lazy from .rows import add_table
 
 BATCH_ROWS: Final = 10_000
 """The number of rows per batch."""
@@ -41,8 +40,6 @@ class TextRows:
                 del column[:-HELD_BACK_ROWS]
 
     def _take(self, columns: dict[str, list[str]], lines: Sequence[int]) -> None:
-        from .column_table import RowBatch  # noqa: PLC0415  # not needed for detection
-
         rows = RowBatch(columns=columns, lines=lines)
         if self._must_buffer:
             self._buffer.put(rows)
@@ -63,7 +60,4 @@ class TextRows:
         self._draft.notes[:] = dict.fromkeys(self._draft.notes)  # each batch adds the same notes
 
     def _add(self, parts: Callable[[], Iterator[RowBatch]]) -> None:
-        from .column_table import ColumnTable  # noqa: PLC0415  # not needed for detection
-        from .rows import add_table  # noqa: PLC0415  # not needed for detection
-
         add_table(ColumnTable(self._headings, parts, is_text=True, dates=self._draft.dates), self._draft)
