@@ -20,7 +20,6 @@ from upheld.claims.groups import run_groups
 from upheld.claims.registry import Registry, load
 from upheld.claims.suite_runs import run_suite
 from upheld.harness.campaigns.options import Options
-from upheld.harness.styles.calibration import Calibration
 
 sys.path.append(str(Path(__file__).resolve().parent / "lib"))
 
@@ -35,9 +34,9 @@ def measure_speed(folder: Path, runs: int) -> None:
     """Run the suite's first plans, with their faults, without checking them."""
     registry = Registry((load(program_origin(suite_named("raft"), [str(folder)])),))
     group = run_groups(registry.select(), registry, Options())[0]
-    plans = [group.plan(seed, calibration=Calibration()) for seed in range(runs)]
+    plans = [group.plans.draw(seed, is_calibrated=False) for seed in range(runs)]
     wall, cpu = time.monotonic(), cpu_seconds()
-    simulated = sum(group.run(plan).ended_ns for plan in plans) / 1e9
+    simulated = sum(group.judge.run(plan).ended_ns for plan in plans) / 1e9
     wall, cpu = time.monotonic() - wall, cpu_seconds() - cpu
     print(
         f"{simulated:.0f} simulated s: {simulated / wall:.1f} per real s, {simulated / cpu:.1f} per CPU s", flush=True

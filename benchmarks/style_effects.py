@@ -174,7 +174,7 @@ def measure(group: RunGroup, style: str, seeds: range) -> dict[str, list[bool]]:
     outcomes = defaultdict(list)
     for seed in seeds:
         with patch.object(Draft, "finish", autospec=True, side_effect=Draft.finish) as finish:
-            plan = group.plan(seed, style=style)
+            plan = group.plans.draw(seed, style=style)
         if plan.style:
             run = StyledRun(group, plan, *finish.call_args.args)
             for situation in SITUATIONS[style]:

@@ -11,6 +11,7 @@ from numbers import Integral
 from typing import Any, Literal
 
 from ..harness import swarm
+from ..harness.campaigns.tactics import measure_and_draw
 from ..harness.faults.drawing import draw_faults
 from ..harness.faults.generator import FaultGenerator
 from ..harness.plan import Fault, Plan
@@ -70,8 +71,8 @@ def generate_plan(
         raise UsageError(
             f'expected faults such as "crash,partition", or "calm" for none, got {describe_argument(kinds)}'
         )
-    return swarm.generate_plan(
-        resolved,
+    request = swarm.PlanRequest(
+        system=resolved,
         variant=variant,
         mutants=as_names(mutants or ()),
         workload=workload or next(iter(resolved.variant(variant).workloads), ""),
@@ -84,6 +85,7 @@ def generate_plan(
         faults_of=faults_of,
         outline=outline,
     )
+    return measure_and_draw(request)
 
 
 def run_plan(

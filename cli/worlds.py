@@ -19,7 +19,7 @@ from .stress import print_stress_result
 lazy from ..checkers.verdict import Verdict, describe, verdict_name
 lazy from ..claims.exhaustive.world import ScheduleReplayResult
 lazy from ..claims.replay import ReplayResult
-lazy from ..harness.campaigns.determinism import SERVICE_ADVICE
+lazy from ..harness.services.campaign.determinism import SERVICE_ADVICE
 lazy from ..reports.schedules import render_schedule_replay
 lazy from ..reports.summaries import render_replay
 lazy from ..reports.verdicts import render_verdict

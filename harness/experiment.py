@@ -10,7 +10,7 @@ A system that refuses one of the two operations never returns the write, and nei
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -22,7 +22,7 @@ from ..impl.node import SECOND, Invocation
 from .plan import Fault, Phases, Plan, PlannedOperation
 from .randomness import SeededRng, stream
 from .simulator.run import run_plan
-from .swarm import SIZE_WEIGHTS, generate_plan
+from .swarm import SIZE_WEIGHTS, PlanRequest, generate
 from .system import System
 
 EXPERIMENT: Final = "experiment"
@@ -42,8 +42,11 @@ def experiment_plan(
     mutants: Sequence[str] = (),
     seed: int,
     settings: Mapping[str, Any] | None = None,
+    draw: Callable[[PlanRequest], Plan] = generate,
 ) -> Plan:
     """Return the experiment for `seed`: two clients and their nodes on opposite sides of a complete partition.
+
+    `draw` returns the plan without faults from which it takes the cluster and the timeouts.
 
     Raises:
         UsageError: The system defines no experiment or never has two nodes, or the variant does not exist.
@@ -54,8 +57,8 @@ def experiment_plan(
         raise UsageError(f"{system.name} has no partition experiment")
     rng = SeededRng(stream(seed, "experiment"))
     workload = next(iter(system.variant(variant).workloads))
-    plan = generate_plan(
-        system,
+    request = PlanRequest(
+        system=system,
         variant=variant,
         mutants=mutants,
         workload=workload,
@@ -64,6 +67,7 @@ def experiment_plan(
         nodes=rng.weighted(sizes),
         settings=settings,
     )
+    plan = draw(request)
     nodes = rng.shuffled(plan.node_ids)
     side_size = rng.between(1, len(nodes) - 1)
     timeout_ns = plan.client_timeout_ns

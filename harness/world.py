@@ -45,6 +45,8 @@ RunT = TypeVar("RunT")
 CheckedT = TypeVar("CheckedT")
 
 MANIFEST_FILE: Final = "world.json"
+SERVICES_WORLD: Final = "services"
+
 PLAN_FILE: Final = "plan.json"
 HISTORY_FILE: Final = "history.jsonl"
 TRACE_FILE: Final = "trace.jsonl"
@@ -387,7 +389,7 @@ class SavedRun:
     @property
     def is_service(self) -> bool:
         """The `is_service` of the variant that ran."""
-        return self.world == "services"
+        return self.world == SERVICES_WORLD
 
     @property
     def has_claims(self) -> bool:

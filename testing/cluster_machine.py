@@ -26,10 +26,11 @@ from ..claims.scripts.arguments import locate_system
 from ..claims.scripts.calls import StartedCall
 from ..claims.scripts.checking import ClusterCheckResult
 from ..claims.scripts.cluster import SimulatedCluster, save_failure
-from ..claims.scripts.services import planner_of, targets_of
+from ..claims.scripts.services import targets_of
 from ..claims.scripts.tracking import is_tracking, track
 from ..harness.faults.crash_causes import OPTIONAL_POWER_LOSS, POWER_LOSS
 from ..harness.plan import Fences
+from ..harness.services.campaign.tactics import planner_of
 from ..harness.services.description.definition import crashable_among
 from ..harness.services.plans.faults import fault_kinds, has_power_loss, names_power_loss
 from ..harness.shrinking.failure import find_move

@@ -15,11 +15,12 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from ..claims.naming import SystemLike, resolve_system
+from ..harness.campaigns.tactics import measure_and_draw
 from ..harness.faults import FAULTS, kinds_of
 from ..harness.faults.generator import Bounds, FaultGenerator
 from ..harness.plan import Fault, Plan
 from ..harness.randomness import SeededRng
-from ..harness.styles import draw_plan
+from ..harness.swarm import PlanRequest
 from ..impl.node import MS, SECOND
 
 __all__ = ["fault_schedules", "plans"]
@@ -78,14 +79,16 @@ def plans(
         seeds: The number of distinct seeds to draw plans from.
     """
     resolved = resolve_system(system)
-    plan = draw_plan(
-        resolved,
+    request = PlanRequest(
+        system=resolved,
         variant=variant,
         workload=workload or next(iter(resolved.variant(variant).workloads), ""),
         profile=faults,
         seed=draw(st.integers(0, seeds - 1)),
         nodes=nodes,
+        style=None,
     )
+    plan = measure_and_draw(request)
     return replace(plan, operations=draw(_subsequences(plan.operations)), faults=draw(_subsequences(plan.faults)))
 
 

@@ -15,6 +15,7 @@ from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
+from ...harness.services.campaign.tactics import ServiceTactics
 from ...harness.services.description.definition import Service
 from ...harness.services.description.properties import refuse_properties
 from ...harness.services.machines.clients import ServiceClient
@@ -90,6 +91,7 @@ def build_for_service(
         )
     planner = SuitePlanner(
         replace(service, settings=variant.settings, nodes=system.sizes[0], workload=None),
+        ServiceTactics,
         variant,
         name=name,
         reference=reference,
@@ -98,7 +100,7 @@ def build_for_service(
     )
     variant = replace(
         planner.system.variants["reference"],
-        workloads={key: SuiteWorkload(each, planner) for key, each in variant.workloads.items()},
+        workloads={key: SuiteWorkload(each) for key, each in variant.workloads.items()},
         ranges=variant.ranges,
         drops_late=variant.drops_late,
         is_read=variant.is_read,

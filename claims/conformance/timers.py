@@ -20,7 +20,6 @@ from msgspec.structs import replace
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.plan import Disk, Link, Phases, Plan, PlannedOperation
 from ...harness.simulator.run import Run, run_plan
-from ...harness.styles.calibration import Calibration
 from ...histories.errors import UsageError
 from ...impl.node import MS
 from .raft_plans import RaftWorkload
@@ -49,7 +48,7 @@ def check_timers(group: RunGroup, _seed: int = 0) -> None:
     waits_ns: list[int] = []
     declared_ns = limit_ns = 0
     for seed in SEEDS:
-        plan = group.plan(seed, calibration=Calibration())
+        plan = group.plans.draw(seed, is_calibrated=False)
         events_max: int | None = EVENTS_MAX
         for timeouts in RUN_TIMEOUTS:
             run = run_plan(_isolate(plan, timeouts), group.system, trace="full", events_max=events_max)

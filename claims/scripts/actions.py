@@ -13,7 +13,7 @@ from typing import Any, Final, NamedTuple
 
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.randomness import SeededRng, stream
-from ...harness.services.plans.planner import Planner
+from ...harness.services.plans.workload import ServiceWorkload
 from ...harness.simulator.client_session import resolve
 from ...harness.system import Stage, Variant, Workload
 from ...histories.errors import MalformedHistory, UsageError
@@ -141,7 +141,7 @@ def find_unplanned_repeat(workload: Workload, plan: Plan) -> str:
     """Return how a plan gives a key a value again although the workload does not, as in "1 twice", or ""."""
     repeats = _repeated_values(plan.operations)
     # The checker of a service tests its own preconditions.
-    if not repeats or isinstance(workload, Planner) or not plans_calls(workload, plan):
+    if not repeats or isinstance(workload, ServiceWorkload) or not plans_calls(workload, plan):
         return ""
     planned = _repeated_fields(workload, stage_of(plan))
     for field, value in repeats.items():
@@ -213,10 +213,7 @@ def sample_operations(workloads: Iterable[Workload], stage: Stage) -> Iterator[P
 
 def _sample_runs(workload: Workload, stage: Stage) -> Iterator[Sequence[PlannedOperation]]:
     for seed in range(SAMPLED_RUNS):
-        if isinstance(workload, Planner):
-            yield workload.sample_plan(stage.settings, seed).operations
-        else:
-            yield workload.operations(stage, SeededRng(stream(seed, "actions")))
+        yield workload.operations(stage, SeededRng(stream(seed, "actions")))
 
 
 def _describe(name: str, samples: Sequence[PlannedOperation]) -> Action:

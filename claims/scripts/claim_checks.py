@@ -12,6 +12,7 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.plan import Plan
+from ...harness.services.campaign.tactics import planner_of
 from ...harness.services.description.properties import properties_of
 from ...harness.services.machines.observer import read_results
 from ...harness.shrinking.failure import find_move
@@ -29,7 +30,7 @@ from ..services.damage import damaged_nodes
 from ..sessions import SESSIONS_ENDED
 from .actions import find_unplanned_repeat, plans_all_calls, unplanned_actions
 from .ending import FINISH_FIRST
-from .services import planner_of, without_final_writes
+from .services import without_final_writes
 from .updates import calls_of, effects_under, why_no_update, why_untested
 
 NOT_AT_RISK: Final = (

@@ -16,11 +16,12 @@ from typing import Any, Final, Self, TypeVar
 
 from msgspec.structs import replace
 
-from ...harness.campaigns.run_group import EXTENSIONS_MAX
+from ...harness.campaigns.judging import EXTENSIONS_MAX
 from ...harness.campaigns.store import Store
 from ...harness.commands.node_names import resolve_alias
 from ...harness.faults.nodes import RESTART
 from ...harness.plan import LEADER, CrashCause, Fences, Plan, PlannedOperation, ScriptCheck
+from ...harness.services.campaign.tactics import planner_of
 from ...harness.services.machines.host import sharing_servers
 from ...harness.services.machines.run import SCRIPT_CLIENTS_MAX
 from ...harness.simulator.driver import NEVER_NS, Driver
@@ -41,7 +42,7 @@ from .ending import ending_of
 from .faults import InjectedFault, build_fault
 from .retries import plan_retries
 from .saving import save_and_describe, save_script
-from .services import planner_of, restart_defaults, start_service, targets_of, without_final_writes
+from .services import restart_defaults, start_service, targets_of, without_final_writes
 from .tracking import is_tracking, track
 from .updates import writes_of
 

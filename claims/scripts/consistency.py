@@ -15,6 +15,7 @@ from ...checkers.evidence import vacuity_reason
 from ...checkers.staleness.decision import MODEL_OF, UNITS
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
+from ...harness.services.campaign.tactics import planner_of
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import Kind
@@ -28,7 +29,6 @@ from ...specs.model import Model
 from ..services.responders import check_by_replica
 from ..sessions import account_for_ended_sessions
 from .ending import FINISH_FIRST, Ending
-from .services import planner_of
 from .sessions import why_no_session_at_risk
 from .updates import calls_of, effects_under, why_no_update, why_untested
 

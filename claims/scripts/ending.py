@@ -19,6 +19,7 @@ from ...checkers.convergence.quiescence import DECLARED
 from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
+from ...harness.services.campaign.tactics import planner_of
 from ...harness.services.deadline import DEADLINE_FACTOR, RECOVERY_BOUND
 from ...harness.services.description.properties import numbers_calls
 from ...harness.services.machines.run import FINAL_WRITER
@@ -35,7 +36,7 @@ from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
 from .arguments import campaign_plan
 from .properties import find_failure_times, without_outdated_results
-from .services import planner_of, targets_of, without_final_writes
+from .services import targets_of, without_final_writes
 from .updates import CALL_EFFECTS, calls_of, writes_of
 
 FINISH_FIRST: Final = "call cluster.finish() before the check"

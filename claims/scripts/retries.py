@@ -9,12 +9,12 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Undecided
 from ...harness.plan import Phases, Plan, PlannedOperation
+from ...harness.services.campaign.tactics import planner_of
 from ...harness.shrinking.edits import extend_for
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ..registry import Registry
 from .checking import check_script
-from .services import planner_of
 from .updates import calls_of
 
 

@@ -13,8 +13,8 @@ from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.services.description.definition import DEFAULT_FAULTS
 from ...harness.services.plans.faults import RESET, has_resets
 from ...histories.coverage import CoverageEntry
+lazy from ...harness.services.campaign.tactics import planner_of
 lazy from ...harness.services.plans.opening import OPENING_EVERY, has_opening
-lazy from ...harness.services.plans.planner import Planner
 
 NETWORK_ERROR: Final = re.compile(r"\w*(timeout|connect|oserror|brokenpipe|cancel|urlerror|readerror)", re.IGNORECASE)
 """Matches the names of the errors that faults are expected to cause."""
@@ -45,8 +45,8 @@ def untried_faults(group: RunGroup, fired: Collection[str]) -> Iterator[Coverage
 
 def untried_calls(group: RunGroup, seeds: Sequence[int], actions: Collection[str]) -> Iterator[CoverageEntry]:
     """Yield entries for the calls of the model that the runs with these seeds and actions leave out."""
-    planner = group.system.variants[group.variant].workloads.get(group.workload)
-    if not isinstance(planner, Planner):
+    planner = planner_of(group.system)
+    if planner is None:
         return
     if planner.service.model not in SET_CHECKERS:  # they have no other actions to try
         yield from planner.omitted_entries(actions)

@@ -14,6 +14,7 @@ from ...harness.campaigns.features import RuleFeature
 from ...harness.clients.client import with_initial_value
 from ...harness.clients.evidence_rules import Rule, rules_for
 from ...harness.modules import import_plugin, resolve_model, split_origin
+from ...harness.services.campaign.tactics import ServiceTactics
 from ...harness.services.description.definition import DEFAULT_ACTION, Service, cluster_of
 from ...harness.services.description.properties import properties_of
 from ...harness.services.plans.faults import fault_kinds
@@ -91,6 +92,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
     )
     planner = Planner(
         service,
+        ServiceTactics,
         name=name,
         reference=origin,
         model=model,

@@ -11,8 +11,8 @@ from ...checkers.grouping import group_by
 from ...harness.campaigns.features import RuleFeature, key_of
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults.steps import REPLY_HELD, REPLY_LOST, STEP
+from ...harness.services.campaign.tactics import planner_of
 from ...harness.services.diagnostics import ABANDONED
-from ...harness.services.plans.planner import Planner
 from ...harness.services.plans.steps import Step, StepList
 from ...harness.services.plans.trials import KILL, Trial, list_trials
 from ...histories.coverage import STEP_SUMMARY, CoverageEntry, Treatment
@@ -53,8 +53,8 @@ STRUCK: Final = RuleFeature(name="steps", uses=count_struck, reason="struck", re
 
 def list_trial_runs(group: RunGroup) -> tuple[StepList | None, list[tuple[Trial, ...]]]:
     """Return the steps that a campaign has listed, or None if it tests no application, and the trials of each run."""
-    planner = group.system.variants[group.variant].workloads.get(group.workload)
-    if not isinstance(planner, Planner):
+    planner = planner_of(group.system)
+    if planner is None:
         return None, []
     found = planner.measurer.known_steps(group.nodes or planner.service.nodes)
     return found, list_trials(planner.service, found, group.profile) if found else []

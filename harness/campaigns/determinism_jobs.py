@@ -4,7 +4,7 @@ A pass needs the check, and so does shrinking, because the check explains a nond
 process, which is slow, so it is submitted only after the first seeds or the first failure, and one job checks many groups.
 If that job is killed, each of its groups is checked again alone, with more time.
 
-The runs of a service are slow, so its check waits for the end of the campaign, unless that has a time limit. Its
+If the runs of a system are slow, its check waits for the end of the campaign, unless that has a time limit. Its
 failures do not wait for it: the shrunk run is repeated in a fresh process instead, which makes the check needless if no
 claim can pass.
 """
@@ -13,12 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
+from itertools import batched
 from typing import Final
 
+from ...checkers.grouping import group_by
 from ..system import AS_STATED
 from . import hash_seeds
 from .campaign import Campaign
-from .determinism import check_digests
 from .jobs import Jobs
 from .run_group import RunGroup
 
@@ -44,7 +45,7 @@ class DeterminismChecks:
         self._job_keys: dict[str, str] = {}  # by group name, once its check is submitted
         self._skipped: set[str] = set()  # group names
         self._waiting: list[Callable[[], None]] = []
-        self._shrunk_services: set[str] = set()  # origins
+        self._shrunk_slow: set[str] = set()  # origins
 
     @property
     def are_finished(self) -> bool:
@@ -75,18 +76,19 @@ class DeterminismChecks:
         self._skipped.add(group.name)
 
     def waive_needless(self, campaigns: Sequence[Campaign]) -> None:
-        """Require no check of a service that has a shrunk failure, if all its claims are refuted."""
+        """Require no check of a system with slow runs that has a shrunk failure, if all its claims are refuted."""
         may_pass = {each.group.origin for each in campaigns if not all(map(each.has_failed, each.properties))}
-        needless = self._shrunk_services - may_pass
+        needless = self._shrunk_slow - may_pass
         self._required = {name: each for name, each in self._required.items() if each.group.origin not in needless}
 
-    def start(self, *, with_services: bool = False) -> None:
+    def start(self, *, with_slow: bool = False) -> None:
         """Submit the required checks, unless that has been done."""
         handled = self._skipped.union(self._job_keys)
         groups = [each.group for name, each in self._required.items() if name not in handled]
-        groups = [each for each in groups if with_services or not each.is_service]
-        for at in range(0, len(groups), GROUPS_PER_CHECK):
-            self._submit(groups[at : at + GROUPS_PER_CHECK])
+        groups = [each for each in groups if with_slow or not each.tactics.has_slow_runs]
+        for alike in group_by(groups, lambda each: each.tactics.world).values():
+            for batch in batched(alike, GROUPS_PER_CHECK, strict=False):
+                self._submit(batch)
 
     def repeat_killed(self) -> None:
         """Submit a check for each group whose check was killed, unless its first seed was killed too."""
@@ -97,9 +99,9 @@ class DeterminismChecks:
                 self._submit([campaign.group], CHECK_TIMEOUT_FACTOR)
 
     def then_shrink(self, group: RunGroup, action: Callable[[], None]) -> None:
-        """Start the checks, and call `action` when none is running. For a service, call it at once."""
-        if group.is_service:
-            self._shrunk_services.add(group.origin)
+        """Start the checks, and call `action` when none is running. For slow runs, call it at once."""
+        if group.tactics.has_slow_runs:
+            self._shrunk_slow.add(group.origin)
             action()
             return
         self.start()
@@ -131,5 +133,6 @@ def _check_determinism(groups: Sequence[RunGroup], hash_seed: str | None, seed: 
     Raises:
         NondeterministicRun: The repetitions differ.
     """
-    cases = [(group.plan(seed), f"{group.origin}:SYSTEM") for group in groups]
-    return dict(zip((group.name for group in groups), check_digests(cases, hash_seed), strict=True))
+    cases = [(group.plans.draw(seed), f"{group.origin}:SYSTEM") for group in groups]
+    digests = groups[0].tactics.check_determinism(cases, hash_seed)
+    return dict(zip((group.name for group in groups), digests, strict=True))

@@ -123,7 +123,7 @@ def extend_until(plan: Plan, until_ns: int) -> Plan:
     return replace(later, phases=replace(phases, final_ns=phases.final_ns + extra_ns, end_ns=phases.end_ns + extra_ns))
 
 
-def extend_for(plan: Plan, verdict: Undecided, *, is_service: bool) -> Plan:
+def extend_for(plan: Plan, verdict: Undecided, *, is_service: bool = False) -> Plan:
     """Return the longer plan that an undecided verdict asks for. Faults that last to the end of the run still do."""
     if verdict.timeout_ns and not verdict.retries:
         return _with_longer_timeouts(plan, verdict.timeout_ns)

@@ -5,8 +5,6 @@ never by time, so the result is the same on every machine.
 
 A command makes these runs once, and hands the results to its other processes with each pickled `RunGroup`. The probe
 runs of labs and services travel in the same way; see `measure_once`.
-
-A service needs no such runs, which would be slow. Its events are counted in its probes (`MeasuredWorkload`).
 """
 
 from __future__ import annotations
@@ -17,7 +15,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
 from statistics import median_high
-from typing import Any, Final, Protocol, TypeAlias, TypeVar, runtime_checkable
+from typing import Any, Final, TypeAlias, TypeVar
 from weakref import finalize
 
 from msgspec.structs import replace
@@ -82,15 +80,6 @@ class Calibration:
         return {kind: count for kind, count in sent.items() if f"message:{kind}" in self.counts}
 
 
-@runtime_checkable
-class MeasuredWorkload(Protocol):
-    """A workload that has counted the events of its system in runs that it needs anyway."""
-
-    def calibration(self, plan: Plan, /) -> Calibration:
-        """Return the calibration for the size and the settings of this plan."""
-        ...
-
-
 CODE_MEASUREMENTS: Final[dict[str, Any]] = {}
 """The measurements from which systems are built, by a key that identifies the code. Add to it before loading a system."""
 
@@ -138,12 +127,9 @@ def calibrate(
     if on_run or key not in known:
         plan = default()
         workload = system.variant(plan.variant).workloads[plan.workload]
-        if isinstance(workload, MeasuredWorkload):
-            known[key] = workload.calibration(plan)
-        else:
-            run = partial(_run, system, on_run)
-            unit_ns = UNIT_NS if isinstance(workload, PlanningWorkload) else _measure_unit(plan, run)
-            known[key] = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
+        run = partial(_run, system, on_run)
+        unit_ns = UNIT_NS if isinstance(workload, PlanningWorkload) else _measure_unit(plan, run)
+        known[key] = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
     calibration: Calibration = known[key]
     return calibration
 

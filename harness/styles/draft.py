@@ -7,7 +7,6 @@ from typing import Final
 
 from msgspec.structs import astuple, replace
 
-from ..faults.crash_causes import with_crash_causes
 from ..faults.generator import STOPPING
 from ..faults.membership import needs_operator
 from ..faults.service_partitions import SERVICE_PARTITION
@@ -35,7 +34,7 @@ class Draft:
         has_fifo_links: Whether some link of this plan keeps the order of its messages.
         may_replay: Whether the nodes may get each other's old messages again.
         has_sparse_messages: Whether a node gets less than one message from its peers per timeout, but some.
-        is_read, is_service: Those of the variant.
+        is_read: That of the variant.
         has_user_workload: Whether the user's code planned the operations.
         has_independent_requests: The result of `has_independent_requests` for the workload.
         faults, operations: Those of the finished plan.
@@ -66,7 +65,6 @@ class Draft:
         messages = sum(calibration.kinds_among_nodes().values())
         self.has_sparse_messages = 0 < messages < outline.units * calibration.node_runs
         self.is_read = variant.is_read
-        self.is_service = variant.is_service
         self.has_user_workload = is_from_user(variant.workloads[plan.workload])
         self.has_independent_requests = has_independent_requests(variant.workloads[plan.workload])
         self.crashable = [node for node in self.nodes if "crash" in kinds and node not in variant.never_crash]
@@ -77,8 +75,7 @@ class Draft:
     def finish(self) -> Plan:
         """Return the plan, with its faults in order of start time."""
         faults = sorted(self.faults, key=lambda fault: fault.at_ns or 0)
-        plan = replace(self.plan, faults=tuple(faults), operations=tuple(self.operations))
-        return with_crash_causes(plan, is_service=self.is_service)
+        return replace(self.plan, faults=tuple(faults), operations=tuple(self.operations))
 
     @property
     def clients(self) -> list[str]:

@@ -63,7 +63,7 @@ def interrupt() -> None:
 
 def test_workers_receive_the_calibration_with_the_group(calibrating: Calibrating) -> None:
     group = calibrated_group()
-    plan, pickled = group.plan(1), pickle.dumps(group)
+    plan, pickled = group.plans.draw(1), pickle.dumps(group)
     KNOWN.clear()
     calibrating(lambda: pytest.fail("it calibrates again"))
     assert pickle.loads(pickled).plan(1) == plan

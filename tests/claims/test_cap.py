@@ -170,7 +170,9 @@ def test_the_claim_kills_its_mutant(claim: str, mutant: str) -> None:
     registry = open_registry()
     (group,) = run_groups([registry.claim(claim)], registry, Options(mutants=(mutant,)))
     (asked,) = group.properties
-    assert any(isinstance(group.check(asked, group.run(group.plan(seed))), Refuted) for seed in range(20))
+    assert any(
+        isinstance(group.judge.check(asked, group.judge.run(group.plans.draw(seed))), Refuted) for seed in range(20)
+    )
 
 
 @pytest.mark.parametrize("claim", ["cap.single_node_ca", "feed.available"])

@@ -32,8 +32,8 @@ def opened(claim: str, variant: str) -> RunGroup:
 @pytest.mark.sampled
 def test_the_guides_code_keeps_two_claims_and_shows_one(claim: str, *, is_refuted: bool) -> None:
     group = opened(claim, "as-written")
-    runs = (group.run(group.plan(seed)) for seed in range(SEEDS))
-    assert any(isinstance(group.check(group.properties[0], run), Refuted) for run in runs) is is_refuted
+    runs = (group.judge.run(group.plans.draw(seed)) for seed in range(SEEDS))
+    assert any(isinstance(group.judge.check(group.properties[0], run), Refuted) for run in runs) is is_refuted
 
 
 def test_every_mutant_has_a_claim_that_must_kill_it() -> None:

@@ -92,9 +92,11 @@ def test_a_broken_method_is_refuted(
     *, claim: str, owner: type, method: str, broken: Any, kind: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (group,) = run_groups([REGISTRY.claim(claim)], REGISTRY, Options())
-    group.plan(1)  # calibrates the styles, which is cached, on the correct code
+    group.plans.draw(1)  # calibrates the styles, which is cached, on the correct code
     monkeypatch.setattr(owner, method, broken)
-    verdicts = (group.decide(group.properties[0], group.run(group.plan(seed)))[1] for seed in range(200))
+    verdicts = (
+        group.judge.decide(group.properties[0], group.judge.run(group.plans.draw(seed)))[1] for seed in range(200)
+    )
     assert any(isinstance(each, Refuted) and kind in {None, each.anomaly.kind} for each in verdicts)
 
 

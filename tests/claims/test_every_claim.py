@@ -40,10 +40,10 @@ def test_references_keep_what_is_said_about_them(group: RunGroup, seeds) -> None
     at_risk: Counter[str] = Counter()
     sample = seeds(*SEEDS)
     for seed in sample:
-        run = group.run(group.plan(seed))
+        run = group.judge.run(group.plans.draw(seed))
         assert run.findings == (), seed
         for asked in firm:
-            refuted[asked.claim] += isinstance(group.check(asked, run), Refuted)
+            refuted[asked.claim] += isinstance(group.judge.check(asked, run), Refuted)
             at_risk[asked.claim] += asked.antecedent is None or asked.antecedent(run.evidence) > 0
     assert +refuted == {}
     assert [asked.claim for asked in firm if at_risk[asked.claim] < len(sample) // 5] == []
@@ -54,7 +54,7 @@ def test_references_keep_what_is_said_about_them(group: RunGroup, seeds) -> None
 def test_every_note_has_the_facts_that_are_listed(variant: str) -> None:
     for group in {group.system.name: group for group in groups_of(variant)}.values():
         for seed in range(3):
-            for note in group.run(group.plan(seed)).evidence.trace:
+            for note in group.judge.run(group.plans.draw(seed)).evidence.trace:
                 named = FACTS[note.kind][:1] if note.kind == "promised" else FACTS[note.kind]  # a promise for all slots
                 assert len(note.facts) == len(named), (group.name, note)
 
@@ -98,7 +98,7 @@ def test_a_minimal_failure_of_every_mutant_is_kept(system: str) -> None:
 @pytest.mark.determinism
 def test_every_group_gives_the_same_run_in_a_fresh_process() -> None:
     groups = [group for variant in ("reference", "as-written", "as-meant") for group in groups_of(variant)]
-    assert len(check_digests([(group.plan(0), f"{group.origin}:SYSTEM") for group in groups])) == len(groups)
+    assert len(check_digests([(group.plans.draw(0), f"{group.origin}:SYSTEM") for group in groups])) == len(groups)
 
 
 @pytest.mark.parametrize(("runs", "expected"), [pytest.param(None, 20, id="default"), pytest.param(24, 24, id="given")])

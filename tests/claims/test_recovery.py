@@ -38,7 +38,7 @@ def decide(claim: str, plan: Plan, **overrides: Any) -> Verdict:
     variants = {"reference": replace(variant, client=type("Client", (client,), overrides))}
     group = replace(group, system=replace(group.system, variants=variants))
     plan = msgspec.structs.replace(plan, settings={**variant.settings, **plan.settings})
-    return group.decide(group.properties[0], group.run(plan))[1]
+    return group.judge.decide(group.properties[0], group.judge.run(plan))[1]
 
 
 LIVENESS_MUTANTS = [
@@ -53,7 +53,7 @@ LIVENESS_MUTANTS = [
 def test_a_shrunk_liveness_failure_needs_its_mutant(path: Any) -> None:
     plan = msgspec.structs.replace(read_plan(path), mutants=())
     group = group_of(plan.claims[0])
-    assert outcome(group.decide(group.properties[0], group.run(plan))[1]) in {"upheld", "undecided"}
+    assert outcome(group.judge.decide(group.properties[0], group.judge.run(plan))[1]) in {"upheld", "undecided"}
 
 
 def test_a_bounded_read_succeeds_although_dead_nodes_delay_its_client_past_the_bound() -> None:

@@ -70,7 +70,7 @@ UNUSED = {"feed.refines": {"refuse"}, "catalog.refines": {"change"}}
 
 def verdicts(claim: Claim, seeds: Iterable[int], *mutants: str) -> Iterator[Verdict]:
     (group,) = run_groups([claim], REGISTRY, Options(mutants=mutants))
-    return (group.properties[0].checker(group.run(group.plan(seed)).evidence) for seed in seeds)
+    return (group.properties[0].checker(group.judge.run(group.plans.draw(seed)).evidence) for seed in seeds)
 
 
 @pytest.mark.parametrize("claim", REFINEMENTS)
@@ -117,7 +117,7 @@ def test_a_rare_planted_bug_is_rejected_in_its_corpus_plan(mutant: str) -> None:
     (path,) = (CORPUS / "raft-kv" / "refuted").glob(f"{mutant}*.plan.json")
     plan, registry = read_plan(path), registry_of(["raft-kv"])
     (group,) = run_groups([registry.claim("raft.refines")], registry, Options(mutants=plan.mutants))
-    assert verdict_name(group.properties[0].checker(group.run(plan).evidence)) == "refuted"
+    assert verdict_name(group.properties[0].checker(group.judge.run(plan).evidence)) == "refuted"
 
 
 @pytest.mark.parametrize(
@@ -132,7 +132,9 @@ def test_a_rare_planted_bug_is_rejected_in_its_corpus_plan(mutant: str) -> None:
 def test_a_saved_trace_gets_the_verdict_of_its_run(claim: str, name: str, upheld, tmp_path: Path) -> None:
     for mutants, status in (((), 0), (REFINEMENTS[claim].must_kill[:1], 1)):
         (group,) = run_groups([REFINEMENTS[claim]], REGISTRY, Options(mutants=mutants))
-        (tmp_path / "trace.jsonl").write_bytes(b"".join(trace_codec.write(group.run(group.plan(0)).evidence.trace)))
+        (tmp_path / "trace.jsonl").write_bytes(
+            b"".join(trace_codec.write(group.judge.run(group.plans.draw(0)).evidence.trace))
+        )
         assert upheld("spec", "trace", str(tmp_path / "trace.jsonl"), "--map", name).status == status
 
 
@@ -143,5 +145,5 @@ def test_a_saved_trace_gets_the_verdict_of_its_run(claim: str, name: str, upheld
 )
 def test_a_run_that_is_no_experiment_is_vacuous(change: dict[str, Any]) -> None:
     (group,) = run_groups([REFINEMENTS["feed.refines"]], REGISTRY, Options())
-    run = group.run(replace(group.plan(0), **change))
+    run = group.judge.run(replace(group.plans.draw(0), **change))
     assert is_vacuous(group.properties[0].checker(run.evidence))

@@ -65,7 +65,9 @@ def guided(system: str, claim: str, runs: int, *, is_backwards: bool = False) ->
 def test_a_varied_run_is_its_parent_up_to_the_moment_and_another_one_afterwards() -> None:
     for group, seed in guided("raft-kv", "raft.election_safety", UNGUIDED_RUNS + 3):
         moment = group.varied[seed].moment
-        parent, child = (list(group.run(group.plan(each)).evidence.trace) for each in (group.varied[seed].seed, seed))
+        parent, child = (
+            list(group.judge.run(group.plans.draw(each)).evidence.trace) for each in (group.varied[seed].seed, seed)
+        )
         noted = [at for at, note in enumerate(parent) if (note.node, note.kind) == (moment.node, moment.note)]
         end = noted[moment.k - 1] + 1
         assert parent[end - 1].time == moment.at_ns
@@ -77,7 +79,7 @@ def test_a_varied_run_is_its_parent_up_to_the_moment_and_another_one_afterwards(
 @pytest.mark.determinism
 def test_variations_do_not_depend_on_which_run_was_done_first() -> None:
     forwards, backwards = (
-        [group.plan(seed) for group, seed in guided("chat", "chat.no_duplicates", 8, is_backwards=is_backwards)]
+        [group.plans.draw(seed) for group, seed in guided("chat", "chat.no_duplicates", 8, is_backwards=is_backwards)]
         for is_backwards in (False, True)
     )
     assert len(forwards) == 3

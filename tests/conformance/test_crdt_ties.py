@@ -71,5 +71,5 @@ def test_an_invalid_slowdown_is_a_usage_error(slowdown: Any) -> None:
 def test_a_failure_that_was_saved_before_its_seed_was_slowed_stays_valid() -> None:
     system, _ = suite_named("crdt-register").build("library", LIBRARIES.MillisecondRegister)
     group = RunGroup(system=system, properties=(), workload="rounds", variant="reference", profile="storm")
-    assert "clock_slowdown" in group.plan(SLOWED_SEED).settings
-    assert group.digest_drawn(SLOWED_SEED, "storm", None, plan_format=1) == "a47367a980dd68ed"
+    assert "clock_slowdown" in group.plans.draw(SLOWED_SEED).settings
+    assert group.plans.digest_drawn(SLOWED_SEED, "storm", None, plan_format=1) == "a47367a980dd68ed"

@@ -106,7 +106,7 @@ def test_a_time_limit_before_a_failing_calibration_is_repeated_is_no_pass(confor
     def stop(_campaign):
         raise TimeUp
 
-    monkeypatch.setattr(RunGroup, "calibrate", lambda group, *_: ({}, [group.plan(0)]))
+    monkeypatch.setattr(RunGroup, "calibrate", lambda group, *_: ({}, [group.plans.draw(0)]))
     monkeypatch.setattr(schedule, "PlanBatch", stop)
     result = conform("--runs", 2, "--accept", "all")
     assert (result["verdict"], "during the calibration" in result["claims"][0]["reason"]) == ("undecided", True)

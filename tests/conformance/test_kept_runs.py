@@ -42,8 +42,8 @@ def test_a_kept_run_gets_the_verdicts_of_its_suite(suite, source, tmp_path, requ
     registry = open_registry([suite_origin(all_suites()[suite], source)])
     claims = [each for each in registry.claims.values() if isinstance(each, SuiteClaim)]
     group = run_groups([each for each in claims if not each.not_applicable], registry, Options())[0]
-    run = group.run(generate_plan(group.system, workload=group.workload, profile=group.profile, seed=0))
-    checked = [CheckedClaim(prop, run, group.check(prop, run)) for prop in group.properties]
+    run = group.judge.run(generate_plan(group.system, workload=group.workload, profile=group.profile, seed=0))
+    checked = [CheckedClaim(prop, run, group.judge.check(prop, run)) for prop in group.properties]
     (path := tmp_path / "kept.jsonl").write_bytes(encode_checked_run(run, checked))
 
     history = read_history(path)

@@ -159,6 +159,6 @@ def test_a_failure_beyond_the_budget_stays_valid_when_the_profile_gains_the_kind
     group = RunGroup(
         system=WITHOUT, properties=(), workload="adding", variant="reference", profile="storm", beyond_budget=True
     )
-    digests = [group.digest_drawn(seed, "storm", None) for seed in range(5)]
+    digests = [group.plans.digest_drawn(seed, "storm", None) for seed in range(5)]
     monkeypatch.setitem(PROFILES, "storm", without_passive(FAULTS))
-    assert [group.digest_drawn(seed, "storm", None) for seed in range(5)] == digests
+    assert [group.plans.digest_drawn(seed, "storm", None) for seed in range(5)] == digests

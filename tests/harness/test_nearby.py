@@ -92,7 +92,7 @@ def test_a_refutation_with_a_majority_down_does_not_count_if_the_budget_is_a_min
     plan = read_plan(CORPUS / "raft-kv" / "refuted" / "votes-twice.plan.json")
     group = group_of(plan, plan.claims[0], open_registry())
     group = dataclasses.replace(group, system=dataclasses.replace(group.system, budget=Budget(crashed_max="minority")))
-    search, end_ns = _Search(group, group.run(plan), None), plan.phases.end_ns
+    search, end_ns = _Search(group, group.judge.run(plan), None), plan.phases.end_ns
     crash = Fault(fault="crash", at_ns=end_ns, nodes=("n1", "n2"))
     assert isinstance(search.attempt(plan).verdict, Refuted)
     assert search.attempt(replace(plan, faults=(crash,), phases=Phases(*[end_ns + 9] * 4))).verdict.is_vacuous

@@ -127,7 +127,7 @@ def test_every_style(row, upheld, tmp_path, monkeypatch):
         plans.append(plan)
         return run_plan(plan, system, **options)
 
-    monkeypatch.setattr("upheld.harness.campaigns.run_group.run_plan", record_and_run)
+    monkeypatch.setattr("upheld.harness.campaigns.judging.run_plan", record_and_run)
     seeds = ("--seed", STYLE_SEEDS.start, "--runs", len(STYLE_SEEDS))
     report = read_report(upheld("run", write_service(row, tmp_path), *seeds, "--keep-going", "--json"))
     assert report["verdict"] == "upheld", describe_claims(report)

@@ -69,30 +69,30 @@ ADDS = [PlannedOperation(0, at * MS, "add", argument=1, node=f"n{at % 3 + 1}") f
 def test_a_mutant_is_refuted_by_what_the_unbroken_system_does_not_do() -> None:
     plan = toys.plan_of(CRASH, operations=ADDS, nodes=3, mutants=("forgetful",))
     group, asked = group_of(forgets)
-    assert isinstance(group.decide(asked, group.run(plan))[1], Refuted)
-    assert Reproduction(group=group, prop=asked, kind="forgot")(plan) is not None
+    assert isinstance(group.judge.decide(asked, group.judge.run(plan))[1], Refuted)
+    assert Reproduction(judge=group.judge, prop=asked, kind="forgot")(plan) is not None
 
 
 def test_what_the_unbroken_system_does_too_is_no_failure_of_a_mutant() -> None:
     plan = toys.plan_of(CRASH, operations=ADDS, nodes=3, mutants=("forgetful",))
     group, asked = group_of(crashes)
-    verdict = group.decide(asked, group.run(plan))[1]
+    verdict = group.judge.decide(asked, group.judge.run(plan))[1]
     assert isinstance(verdict, Undecided)
     assert verdict.reason == "the same plan refutes it without forgetful, too"
-    assert Reproduction(group=group, prop=asked, kind="crashed")(plan) is None
+    assert Reproduction(judge=group.judge, prop=asked, kind="crashed")(plan) is None
     unbroken = msgspec.structs.replace(plan, mutants=())
-    assert Reproduction(group=group, prop=asked, kind="crashed")(unbroken) is not None
+    assert Reproduction(judge=group.judge, prop=asked, kind="crashed")(unbroken) is not None
 
 
 def test_a_claim_that_something_happens_sometimes_is_shown_by_whoever_does_it() -> None:
     plan = toys.plan_of(CRASH, operations=ADDS, nodes=3, mutants=("forgetful",))
     group, asked = group_of(crashes, is_sometimes=True)
-    assert isinstance(group.decide(asked, group.run(plan))[1], Refuted)
+    assert isinstance(group.judge.decide(asked, group.judge.run(plan))[1], Refuted)
 
 
 def smallest(plan: Plan, judge: object, kind: str, **about: object) -> ShrinkResult:
     group, asked = group_of(judge, **about)
-    reproduce = Reproduction(group=group, prop=asked, kind=kind)
+    reproduce = Reproduction(judge=group.judge, prop=asked, kind=kind)
     failure = reproduce(plan)
     assert failure is not None
     return shrink(*reproduce.prepare_shrinking(failure, plan))
@@ -141,7 +141,7 @@ def test_shrinking_stays_within_what_a_claim_about_the_end_assumes(
 ) -> None:
     plan = toys.plan_of(operations=[PlannedOperation(0, 800 * MS, "add", argument=0, node="n1")], nodes=3)
     group, asked = group_of(lacks)
-    reproduce = Reproduction(group=group, prop=asked, kind="empty")
+    reproduce = Reproduction(judge=group.judge, prop=asked, kind="empty")
     failure, reproduce = reproduce.prepare_shrinking(reproduce.reproduce_original(plan), plan)
     candidate = msgspec.structs.replace(plan, **changes)
     assert (failure.preconditions.allows(candidate) and reproduce(candidate) is not None) == is_allowed
@@ -167,7 +167,7 @@ def test_shrinking_does_not_move_a_pinned_client(second_ms: int, clients: int, *
     plan = toys.plan_of(operations=[first, second], nodes=3)
     group, asked = group_of(adds_at_two_nodes)
     group = replace(group, system=replace(SYSTEM, clients_pinned=is_pinned))
-    reproduce = Reproduction(group=group, prop=asked, kind="two")
+    reproduce = Reproduction(judge=group.judge, prop=asked, kind="two")
     found = shrink(*reproduce.prepare_shrinking(reproduce.reproduce_original(plan), plan)).plan
     assert len({each.client for each in found.operations}) == clients
 
@@ -177,7 +177,7 @@ def test_shrinking_keeps_the_crashes_within_the_budget(crashed_max: str, *, is_a
     plan = toys.plan_of(CRASH, msgspec.structs.replace(CRASH, nodes=("n2",)), nodes=5)
     group, asked = group_of(crashes)
     system = replace(SYSTEM, budget=replace(SYSTEM.budget, crashed_max=crashed_max))
-    reproduce = Reproduction(group=replace(group, system=system), prop=asked, kind="crashed")
+    reproduce = Reproduction(judge=replace(group, system=system).judge, prop=asked, kind="crashed")
     _, reproduce = reproduce.prepare_shrinking(reproduce.reproduce_original(plan), plan)
     assert (reproduce(msgspec.structs.replace(plan, nodes=3)) is not None) == is_allowed
 
@@ -201,7 +201,10 @@ def test_shrinking_counts_and_crashes_only_the_unprotected_nodes(
     variant = replace(SYSTEM.variant("reference"), never_crash=("n1", "n2"))
     system = replace(SYSTEM, variants={"reference": variant}, budget=replace(SYSTEM.budget, crashed_max=crashed_max))
     group, asked = group_of(crashes)
-    reproduce, plan = Reproduction(group=replace(group, system=system), prop=asked, kind="crashed"), crashing(("n3",))
+    reproduce, plan = (
+        Reproduction(judge=replace(group, system=system).judge, prop=asked, kind="crashed"),
+        crashing(("n3",)),
+    )
     _, reproduce = reproduce.prepare_shrinking(reproduce.reproduce_original(plan), plan)
     assert (reproduce(crashing(crashed)) is not None) == is_allowed
 
@@ -218,12 +221,12 @@ def test_a_run_is_shortened_within_the_preconditions_of_its_claim(system: str, m
     plan = read_plan(CORPUS / system / "refuted" / f"{mutant}.plan.json")
     ((claim, kind),) = plan.expect.anomaly.items()
     group = nearby.group_of(plan, claim, open_registry())
-    reproduce = Reproduction(group=group, prop=group.properties[0], kind=kind)
+    reproduce = Reproduction(judge=group.judge, prop=group.properties[0], kind=kind)
     failure, reproduce = reproduce.prepare_shrinking(reproduce.reproduce_original(plan), plan)
     *_, shortest = ShrinkSearch(failure, reproduce, 0).reduce_events()
     assert shortest.run.event_count < failure.run.event_count
     assert shortest.plan.nodes == nodes
     assert weight(shortest.plan) <= weight(failure.plan)
     assert failure.preconditions.allows(shortest.plan)
-    correct = group.run(msgspec.structs.replace(shortest.plan, mutants=()))
-    assert not isinstance(group.decide(reproduce.prop, correct)[1], Refuted)
+    correct = group.judge.run(msgspec.structs.replace(shortest.plan, mutants=()))
+    assert not isinstance(group.judge.decide(reproduce.prop, correct)[1], Refuted)

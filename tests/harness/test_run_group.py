@@ -37,7 +37,7 @@ def test_the_final_phase_comes_later_and_all_before_it_stays(until_ns: int) -> N
         profile="calm",
         properties=(asked,),
     )
-    run, verdict = group.decide(asked, group.run(PLAN))
+    run, verdict = group.judge.decide(asked, group.judge.run(PLAN))
     assert isinstance(verdict, Upheld)
     assert run.plan.phases == Phases(600 * MS, 700 * MS, until_ns, until_ns + 200 * MS)
     assert [operation.at_ns for operation in run.plan.operations] == [1, until_ns]
@@ -53,9 +53,9 @@ def test_the_final_phase_comes_later_and_all_before_it_stays(until_ns: int) -> N
 def test_claims_share_a_run_that_repeats_the_requests_that_were_cut_off(link: Link, expected: str) -> None:
     claims = tuple(Property(claim=name, checker=Progress(bound=SECOND)) for name in "ab")
     group = RunGroup(system=toys.COUNTERS, variant="reference", workload="adding", profile="calm", properties=claims)
-    first = group.run(replace(PLAN, links={"*": link}, client_timeout_ns=50 * MS))
+    first = group.judge.run(replace(PLAN, links={"*": link}, client_timeout_ns=50 * MS))
     extended: list[Run] = []
-    assert [verdict_name(group.decide(each, first, extended)[1]) for each in claims] == [expected, expected]
+    assert [verdict_name(group.judge.decide(each, first, extended)[1]) for each in claims] == [expected, expected]
     (longer,) = extended
     *earlier, retry = longer.evidence.history.operations
     assert earlier == list(first.evidence.history.operations)

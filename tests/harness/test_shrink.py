@@ -233,7 +233,7 @@ def test_another_kind_of_anomaly_is_no_step() -> None:
         profile="crashes",
         properties=(asked,),
     )
-    reproduce = Reproduction(group=group, prop=asked, kind="crashed")
+    reproduce = Reproduction(judge=group.judge, prop=asked, kind="crashed")
     failure = reproduce(plan)
     assert failure is not None
     shrunk = shrink(failure, reproduce)

@@ -95,7 +95,9 @@ def has_many_operations(evidence: Evidence) -> Verdict:
 def minimize(origin: str = "", *, limits_work: bool = True) -> ShrinkStep:
     prop = Property(claim="counts", checker=has_many_operations)
     group = RunGroup(system=SYSTEM, variant="reference", workload="adding", profile="crashes", properties=(prop,))
-    reproduction = Reproduction(group=replace(group, origin=origin), prop=prop, kind="many", limits_work=limits_work)
+    reproduction = Reproduction(
+        judge=replace(group, origin=origin).judge, prop=prop, kind="many", limits_work=limits_work
+    )
     *_, last = reproduction.minimize(toys.plan_of(operations=additions(24), nodes=1))
     return last
 

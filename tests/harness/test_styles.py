@@ -332,10 +332,10 @@ def test_no_message_is_replayed_if_the_system_does_not_tolerate_duplicates(syste
 def test_a_failure_of_each_style_replays_and_shrinks(style: str) -> None:
     claim = Property(claim="linearizable", checker=on_history(Linearizable(KeyValue())))
     group = RunGroup(system=STORE, properties=(claim,), variant="reference", workload="kv", profile="storm")
-    runs = (group.run(plan) for seed in count() if (plan := group.plan(seed)).style == style)
-    run = next(run for run in runs if isinstance(group.check(claim, run), Refuted))
-    assert group.run(parse_plan(write_plan(run.plan))).digest == run.digest
-    shrunk = shrink_failure(group, claim.claim, group.check(claim, run).anomaly.kind, None, run.plan.seed)
+    runs = (group.judge.run(plan) for seed in count() if (plan := group.plans.draw(seed)).style == style)
+    run = next(run for run in runs if isinstance(group.judge.check(claim, run), Refuted))
+    assert group.judge.run(parse_plan(write_plan(run.plan))).digest == run.digest
+    shrunk = shrink_failure(group, claim.claim, group.judge.check(claim, run).anomaly.kind, None, run.plan.seed)
     assert shrunk.operations <= 5
     assert shrunk.faults <= 2
 
@@ -343,7 +343,7 @@ def test_a_failure_of_each_style_replays_and_shrinks(style: str) -> None:
 def test_guided_groups_have_only_the_default_style() -> None:
     claim = Property(claim="any", checker=on_history(Linearizable(KeyValue())))
     group = RunGroup(system=STORE, properties=(claim,), variant="reference", workload="kv", profile="storm")
-    assert group.plan(1).style
+    assert group.plans.draw(1).style
     assert not dataclasses.replace(group, is_guided=True).plan(1).style
 
 

@@ -45,8 +45,10 @@ def kills_by_runs(group: RunGroup, required: frozenset[str], runs: int) -> tuple
         ]
         if not remaining:
             break
-        run = group.run(group.plan(seed))
-        seeds_needed |= {each.claim: seed + 1 for each in remaining if isinstance(group.decide(each, run)[1], Refuted)}
+        run = group.judge.run(group.plans.draw(seed))
+        seeds_needed |= {
+            each.claim: seed + 1 for each in remaining if isinstance(group.judge.decide(each, run)[1], Refuted)
+        }
     return f"{group.system.name} {'+'.join(group.mutants)}", seeds_needed
 
 

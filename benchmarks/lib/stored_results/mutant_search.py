@@ -80,9 +80,9 @@ class MutantSearch:
             failures: dict[str, str] = {}
             first = 0
             for number, group in enumerate(self.groups):
-                run = group.run(group.plan(seed))
+                run = group.judge.run(group.plans.draw(seed))
                 for prop in group.properties:
-                    _, verdict = group.decide(prop, run)
+                    _, verdict = group.judge.decide(prop, run)
                     if isinstance(verdict, Refuted):
                         first = first if failures else number
                         failures[prop.claim] = verdict.anomaly.kind

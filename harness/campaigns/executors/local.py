@@ -20,7 +20,7 @@ from .. import hash_seeds
 from .backlog import Backlog
 from .contract import Job, Limits, SeedResult
 from .processes import kill_tree
-from .work import HANG_TIMEOUT_S, MEMORY_MAX
+from .work import HANG_TIMEOUT_S, MEMORY_MAX, WorkerNotice
 from .worker import Worker
 
 BLOCK_S: Final = 0.5
@@ -183,8 +183,11 @@ class Local:
     def _collect(self, worker: Worker) -> Iterator[SeedResult]:
         """Yield the results that the worker has already sent."""
         for seed, reply in worker.replies():
-            self._unexplained_exits = 0
-            yield reply.to_result(worker.block.key, seed, self._backlog)
+            if isinstance(reply, WorkerNotice):
+                reply.pass_on()
+            else:
+                self._unexplained_exits = 0
+                yield reply.to_result(worker.block.key, seed, self._backlog)
 
     def _replace(
         self, worker: Worker, reason: str, *, is_certain: bool = False, is_stuck: bool = False

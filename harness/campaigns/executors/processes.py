@@ -25,8 +25,6 @@ from ....platforms import process_groups
 if sys.platform == "win32":
     import msvcrt
 
-OUT_OF_MEMORY: Final = 112
-"""The exit status of a process that exceeded its memory limit."""
 
 STANDARD_ERROR: Final = 2
 """The file descriptor for a worker's standard output, which must not mix with ours."""

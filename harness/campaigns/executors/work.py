@@ -18,6 +18,7 @@ from ....usercode.blame import RunKilled, as_usage_error, format_exception, loca
 from ...programs.child import ProgramKilled
 from .backlog import Backlog
 from .contract import SeedResult
+from .notices import send_notice
 
 MEMORY_MAX: Final = 4 << 30
 """Default limit on the memory of a run in bytes, far more than it should need; see `memory_meter`."""
@@ -64,6 +65,19 @@ class WorkerReply:
             raise self.error
         backlog.record_duration(key, self.took_s)
         return SeedResult(key, seed, self.result, self.lost, self.plan)
+
+
+@dataclass(frozen=True)
+class WorkerNotice:
+    """A notice from a seed that is still running. `variables` is as in `WorkerReply`."""
+
+    notice: object
+    variables: tuple[tuple[str, str], ...] = field(default_factory=list_noted_variables, repr=False)
+
+    def pass_on(self) -> None:
+        for name, value in self.variables:
+            note_variable(name, value)
+        send_notice(self.notice)
 
 
 def call_with_retry(work: Callable[[int], Any], seed: int) -> Any:

@@ -27,10 +27,11 @@ from typing import IO, Final
 from ....platforms.watchdog import HangTimer
 from ....usercode.search_path import search_path_variables
 from ...plan_listeners import Progress, reporting_plans, reset_progress
+from ..exit_statuses import OUT_OF_MEMORY
 from .contract import Job
 from .memory_meter import MemoryMeter
+from .notices import taking_notices
 from .processes import (
-    OUT_OF_MEMORY,
     WorkerProcess,
     connect_to_parent,
     end_with_parent,
@@ -42,7 +43,7 @@ from .processes import (
 )
 from .seed_timer import SeedTimer
 from .watchdog import Watchdog, WorkerMonitor
-from .work import SINGLE_THREADED, SeedRunner, WorkerReply
+from .work import SINGLE_THREADED, SeedRunner, WorkerNotice, WorkerReply
 
 WINDOWS_EXCEPTION_MIN: Final = 0x8000_0000
 """From this value on, an exit status is the code of a crash on Windows, such as 0xC0000005 for an access violation."""
@@ -124,8 +125,8 @@ class Worker:
         with suppress(OSError):  # a dead worker is detected on the next read
             self.connection.send(message)
 
-    def replies(self) -> Iterator[tuple[int, WorkerReply]]:
-        """Yield each seed whose reply has arrived, with the reply."""
+    def replies(self) -> Iterator[tuple[int, WorkerReply | WorkerNotice]]:
+        """Yield each reply and notice that has arrived, with its seed."""
         try:
             while self.seeds and self.connection.poll():
                 reply = self.connection.recv()
@@ -134,6 +135,8 @@ class Worker:
                 if isinstance(reply, WorkerReply):
                     self.earlier_bytes = self.meter.used_bytes
                     yield self.seeds.popleft(), reply
+                elif isinstance(reply, WorkerNotice):
+                    yield self.seeds[0], reply
                 elif isinstance(reply, str):
                     self.is_loading = reply == LOADING
                 else:  # sending only now keeps a large message from blocking us while the worker starts
@@ -230,7 +233,8 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
         try:
             if watchdog and peak_memory() > memory_max:  # no seed could run, so none is to blame
                 os._exit(OUT_OF_MEMORY)
-            with limiting_memory(memory_max):  # It ends before a `MemoryError` is reported, which needs memory.
+            # The limit ends before a `MemoryError` is reported, which needs memory.
+            with limiting_memory(memory_max), taking_notices(lambda notice: connection.send(WorkerNotice(notice))):
                 connection.send(None)
                 connection.recv()()  # the setup
                 while True:

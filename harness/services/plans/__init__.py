@@ -1,1 +1,1 @@
-"""Generates the plans of a service, on the time scale of its own timeouts. `planner.py` joins the parts."""
+"""Generates the plans of a service, on the time scale of its own timeouts. `drawing.py` joins the parts."""

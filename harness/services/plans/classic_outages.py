@@ -21,8 +21,8 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from ...plan import Fault, Occurrence
-from ...styles import count_classic_seeds
 from ..machines.transport import RETRANSMIT_MIN_NS
+from .rotation import count_classic_seeds
 from .turns import FAILOVER_PERCENT, Turns
 
 LONG_SLEEP_PERCENT: Final = (300, 400)

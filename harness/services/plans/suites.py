@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Any, Final, override
 
 from msgspec.structs import replace
 
@@ -14,13 +14,14 @@ from ....specs.model import Model
 from ...faults.crash_causes import OPTIONAL_POWER_LOSS
 from ...plan import Plan, PlannedOperation
 from ...randomness import SeededRng
-from ...styles.calibration import Calibration
+from ...styles import choose_style
+from ...swarm import Cluster, Frame, PlanRequest, add_operations, order_links
 from ...system import Stage, Variant
-from ...timing import PlanningWorkload
 from ..description.definition import Service
 from .faults import fault_settings
-from .measurement import Measurer
+from .measurement import CheckProbe, ClusterMeasurement
 from .planner import Planner
+from .probing import ServiceTiming
 from .turns import Request
 
 TIME_SCALE: Final = "time_scale_ns"
@@ -40,6 +41,7 @@ class SuitePlanner(Planner):
     def __init__(
         self,
         service: Service,
+        make_tactics: Callable[[Planner], object],
         variant: Variant,
         *,
         name: str,
@@ -47,19 +49,36 @@ class SuitePlanner(Planner):
         model: Model[Any],
         actions: frozenset[str],
     ) -> None:
-        super().__init__(service, name=name, reference=reference, model=model, actions=actions, is_strict=True)
+        super().__init__(
+            service, make_tactics, name=name, reference=reference, model=model, actions=actions, is_strict=True
+        )
+        self._workloads: Mapping[str, Any] = variant.workloads
         self._sampled = next(iter(variant.workloads.values()))
 
-    def adapt(self, plan: Plan, workload: PlanningWorkload, kinds: Sequence[str]) -> Plan:
+    @override
+    def list_steps(self, cluster: Cluster, check: CheckProbe | None = None) -> None:
+        """Return None, because a suite has no trials."""
+
+    @override
+    def choose_style(self, request: PlanRequest) -> str:
+        return choose_style(request)
+
+    @override
+    def finish_styled(self, plan: Plan, timing: ServiceTiming) -> Plan:
+        return plan
+
+    @override
+    def fill(self, request: PlanRequest, frame: Frame, measured: ClusterMeasurement) -> Plan:
         """Return the plan as the suite's workload adjusts it to the time scale of the service."""
-        timing = self.measurer.timing(plan)
+        timing = measured.timing
+        plan = order_links(request, add_operations(request, frame))
         plan = replace(plan, settings={**plan.settings, TIME_SCALE: max(timing.scale_ns, timing.startup_ns)})
-        plan = workload.adjust(plan, kinds)
+        plan = self._workloads[request.workload].adjust(plan, frame.kinds)
         added = fault_settings(plan.seed, plan.profile, ",".join(self._service.faults))
         if OPTIONAL_POWER_LOSS in added:  # in every plan, because a suite's claims expect a crash to lose unsynced data
             added["power_loss"] = True
         plan = replace(plan, settings={**plan.settings, **added})
-        return self._with_environment(plan, self._interpreter(plan))
+        return self._with_environment(plan, measured.python)
 
     def _draw_operations(
         self,
@@ -93,15 +112,9 @@ class SuitePlanner(Planner):
 
 @dataclass(frozen=True)
 class SuiteWorkload:
-    """The workload of a suite, for a service. It implements `timing.PlanningWorkload`."""
+    """The workload of a suite, for a service. `SuitePlanner` lets the given one adjust each plan."""
 
     given_workload: Any
-    planner: SuitePlanner
-
-    @property
-    def measurer(self) -> Measurer:
-        """Makes the probe runs of the service."""
-        return self.planner.measurer
 
     @property
     def minimum(self) -> Mapping[str, int]:
@@ -113,14 +126,6 @@ class SuiteWorkload:
         """The actions that must succeed in some run."""
         return getattr(self.given_workload, "actions", ())
 
-    def calibration(self, plan: Plan, /) -> Calibration:
-        """Return the events that the probes have counted."""
-        return self.planner.calibration(plan)
-
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return the operations of the suite."""
         return list(self.given_workload.operations(stage, rng))
-
-    def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
-        """Return the plan of the suite, on the time scale of the service."""
-        return self.planner.adapt(plan, self.given_workload, kinds)

@@ -20,11 +20,11 @@ from upheld import (
 )
 from upheld.checkers.inference.named_checkers import NAMED_CHECKERS, SET_CHECKERS
 from upheld.claims.registry import load
-from upheld.claims.scripts.services import planner_of
 from upheld.claims.services.loading import _build
 from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Phases, PlannedOperation
+from upheld.harness.services.campaign.tactics import planner_of
 from upheld.specs.objects import MODELS
 
 GOSSIP = Path(__file__).resolve().parent / "programs" / "gossip.py"
@@ -91,7 +91,9 @@ def decide(name):
     loaded = load(f"{GOSSIP}:{name}")
     prop = Property(claim="claim", checker=loaded.claims[0].by.checker)
     group = RunGroup(system=loaded.system, properties=(prop,), variant="reference", workload="service", profile="calm")
-    run, verdict = group.decide(prop, group.run(generate_plan(loaded.system, workload="service", profile="calm")))
+    run, verdict = group.judge.decide(
+        prop, group.judge.run(generate_plan(loaded.system, workload="service", profile="calm"))
+    )
     return run.plan.phases.final_ns - run.plan.phases.heal_ns, verdict
 
 

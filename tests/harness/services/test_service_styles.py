@@ -49,10 +49,10 @@ def test_a_failure_in_a_short_run_replays_and_shrinks():
     registry = open_registry([origin])
     (group,) = run_groups(registry.select([origin]), registry, Options())
     (claim,) = group.properties
-    runs = (group.run(plan) for plan in map(group.plan, range(len(ROTATION))) if plan.style)
-    run = next(run for run in runs if isinstance(group.check(claim, run), Refuted))
-    assert group.run(parse_plan(write_plan(run.plan))).digest == run.digest
-    shrunk = shrink_failure(group, claim.claim, group.check(claim, run).anomaly.kind, None, run.plan.seed)
+    runs = (group.judge.run(plan) for plan in map(group.plan, range(len(ROTATION))) if plan.style)
+    run = next(run for run in runs if isinstance(group.judge.check(claim, run), Refuted))
+    assert group.judge.run(parse_plan(write_plan(run.plan))).digest == run.digest
+    shrunk = shrink_failure(group, claim.claim, group.judge.check(claim, run).anomaly.kind, None, run.plan.seed)
     assert shrunk.operations <= 3
     assert shrunk.faults == 1
 
@@ -68,10 +68,10 @@ def test_a_failure_in_a_short_run_replays_and_shrinks():
 def test_a_worker_draws_the_same_plan_without_measuring_again(origin, monkeypatch):
     registry = open_registry([origin])
     group, *_ = run_groups([each for each in load(origin).claims if isinstance(each.by, Trials)], registry, Options())
-    plan, pickled = group.plan(0), pickle.dumps(group)
+    plan, pickled = group.plans.draw(0), pickle.dumps(group)
     known_calibrations(group.system).clear()
     monkeypatch.setattr(Probe, "measure_startup", lambda *_, **__: pytest.fail("measured again"))
     assert pickle.loads(pickled).plan(0) == plan
     known_calibrations(group.system).clear()
     with pytest.raises(pytest.fail.Exception):
-        group.plan(0)
+        group.plans.draw(0)

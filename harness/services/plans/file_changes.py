@@ -6,9 +6,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from ..plan import CrashCause, Fault, Occurrence
-from ..simulator.triggers import EARLY
-from .draft import Draft
+from ...plan import CrashCause, Fault, Occurrence
+from ...simulator.triggers import EARLY
+from ...styles.draft import Draft
 
 ODDS: Final = {"truncate": 2, "remove": 2, "rename": 3, "create": 4, "write": 4}
 """One in so many plans waits for each kind of change. That costs nothing if the service never makes such a change."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ..plan import Disk, Fault, Occurrence
-from ..randomness import SeededRng, stream
-from .draft import Draft
+from ...plan import Disk, Fault, Occurrence
+from ...randomness import SeededRng, stream
+from ...styles.draft import Draft
 
 CRASHES_MAX: Final = 2
 REPLIES_MAX: Final = 12
