@@ -21,6 +21,7 @@ These options add fields:
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -57,7 +58,7 @@ lazy from ..reports.tables import claims_table, groups_table
 
 @takes_shared_options(
     runs=Use("Applies to each group of claims that share their runs. Default: at most 1000, or a service's `runs`."),
-    keep_going=Use("All seeds are run."),
+    keep_going=Use("All seeds are run. --known, --results and --no-shrink imply it."),
     **CAMPAIGN_USES,
 )
 def run(
@@ -82,9 +83,9 @@ def run(
     ] = None,
     results: Annotated[
         Path | None,
-        Option(metavar="FILE", help="With --keep-going: record each seed's result; resume if FILE exists."),
+        Option(metavar="FILE", help="Record each seed's result; resume if FILE exists."),
     ] = None,
-    shrink: Annotated[bool, Option(help="With --keep-going: save and shrink the distinct failures.")] = True,
+    shrink: Annotated[bool, Option(help="Save and shrink the failures.")] = True,
     require_share: Annotated[
         float,
         Option(
@@ -118,8 +119,10 @@ def run(
     --results, repeating the command resumes an interrupted campaign, and the finished file is byte-identical to that
     of an uninterrupted one.
     """
-    if not shared.keep_going and (known or results or require_share or not shrink):
-        raise UsageError("--known, --results, --no-shrink and --require-share require --keep-going")
+    if known or results or not shrink:
+        shared = replace(shared, keep_going=True)
+    if require_share and not shared.keep_going:
+        raise UsageError("--require-share requires --keep-going")
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
     claims: Sequence[Claim] = registry.select(claim) if claim else ()
