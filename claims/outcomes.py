@@ -16,6 +16,7 @@ from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, ver
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.distinct import DistinctFailures
+from ..harness.campaigns.failures import FailingRun
 from ..harness.campaigns.requirements import find_shortfalls
 from ..harness.campaigns.runner import Runner
 from ..harness.plan import Plan
@@ -61,13 +62,19 @@ class Outcomes:
     campaigns: Sequence[Campaign]
     examined: Mapping[tuple[str, str], Verdict] = field(default_factory=dict)
 
+    def _count_suspected(self, failing: FailingRun) -> int:
+        tallies = (each.totals.tallies.get(failing.claim) for each in self.campaigns)
+        return sum(each.suspected[failing.kind] for each in tallies if each)
+
     def summarize(self, claims: Sequence[Claim], variants: Sequence[str]) -> SystemResult:
         """Return the results of the claims that apply, of the run groups and of the distinct failures."""
         others = find_not_applicable(claims, self.campaigns)
         tested = [(claim, variant) for claim in claims for variant in variants if claim.id not in others]
         distinct = next((each.distinct for each in self.campaigns if each.distinct), DistinctFailures())
         failures = [
-            result_of_distinct(each, self.registry.command_line_origin(each.first.group.system.name))
+            result_of_distinct(
+                each, self.registry.command_line_origin(each.first.group.system.name), self._count_suspected(each.first)
+            )
             for each in sorted(distinct.by_id.values(), key=lambda each: each.is_known)
         ]
         is_complete = all(each.totals.taken >= min(each.quota.runs, len(each.seeds)) for each in self.campaigns)

@@ -60,6 +60,7 @@ class DistinctResult(FailureResult, frozen=True, kw_only=True):
         found_in: The first run: `run 3`, `a saved run`, `the rounds of seed 23`, `a probe run` or `a calibration run`.
         consequences: For each claim that these runs refute later, the first line of its first explanation.
         is_known: Whether the user named it as known. It then has no saved run.
+        overdue: The number of further seeds in which an `eventually` failed, but that got no long wait.
     """
 
     id: str
@@ -68,6 +69,7 @@ class DistinctResult(FailureResult, frozen=True, kw_only=True):
     found_in: str = ""
     consequences: dict[str, str] = {}
     is_known: bool = False
+    overdue: int = 0
 
 
 class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -343,7 +345,7 @@ def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureRes
     return tuple(results)
 
 
-def result_of_distinct(failure: DistinctFailure, module: str) -> DistinctResult:
+def result_of_distinct(failure: DistinctFailure, module: str, overdue: int) -> DistinctResult:
     """Return the result of a distinct failure. `module` ends its replay command."""
     violation, first = failure.violation, _failure(failure.first, failure.runs, module)
     return DistinctResult(
@@ -354,6 +356,7 @@ def result_of_distinct(failure: DistinctFailure, module: str) -> DistinctResult:
         found_in=failure.first.found_in,
         consequences={claim: each.headline for claim, each in failure.consequences.items()},
         is_known=failure.is_known,
+        overdue=overdue,
     )
 
 

@@ -107,7 +107,10 @@ def _describe_harm(failure: DistinctResult, black_box: Collection[str]) -> str:
 def _format_count(failure: DistinctResult, runs: int) -> str:
     if not failure.runs:
         return f"in {failure.found_in}"
-    return f"in {failure.runs:,} of {counted(runs, 'run')}, first in {failure.found_in}"
+    text = f"in {failure.runs:,} of {counted(runs, 'run')}, first in {failure.found_in}"
+    if failure.overdue:
+        text += f"; {failure.overdue:,} more {'was' if failure.overdue == 1 else 'were'} overdue"
+    return text
 
 
 def _consequences(failure: DistinctResult) -> Iterator[RenderableType]:
