@@ -66,7 +66,7 @@ def test_workers_receive_the_calibration_with_the_group(calibrating: Calibrating
     plan, pickled = group.plans.draw(1), pickle.dumps(group)
     KNOWN.clear()
     calibrating(lambda: pytest.fail("it calibrates again"))
-    assert pickle.loads(pickled).plan(1) == plan
+    assert pickle.loads(pickled).plans.draw(1) == plan
 
 
 @pytest.mark.parametrize(
@@ -89,7 +89,7 @@ def test_a_worker_process_reports_a_seed_without_a_plan_as_lost(calibrating: Cal
     monkeypatch.setattr("gc.freeze", lambda: None)
     calibrating(lambda: os._exit(0))
     group = calibrated_group()
-    assert SeedRunner().run(pickle.dumps(group.plan), 2).lost.startswith("seed 2 has no plan")
+    assert SeedRunner().run(pickle.dumps(group.plans.draw), 2).lost.startswith("seed 2 has no plan")
 
 
 @pytest.mark.parametrize(
@@ -104,4 +104,4 @@ def test_calibration_shows_progress_and_can_be_stopped(
     control = RunControl(time_limit_s=limit_s)
     row = run(control=control, progress=reports.append)
     assert (row.verdict, control.stopped_by, KNOWN) == ("undecided", stopped_by, {})
-    assert reports[0].doing == "calibrating the fault schedules for cell"
+    assert reports[0].doing == "measuring cell"

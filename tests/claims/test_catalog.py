@@ -43,6 +43,6 @@ def test_every_mutant_has_a_claim_that_must_kill_it() -> None:
 
 def test_a_plan_with_a_shared_front_is_run_by_the_reference_as_well() -> None:
     written, reference = (opened("replication.reads_distributed", variant) for variant in ("as-written", "reference"))
-    shared = RunId.of_plan("corpus", msgspec.structs.replace(written.plan(0), front="one"))
-    assert written.plan_of(shared).front == "one"
-    assert reference.run(reference.plan_of(shared)).evidence.history.operations
+    shared = RunId.of_plan("corpus", msgspec.structs.replace(written.plans.draw(0), front="one"))
+    assert written.plans.plan_of(shared).front == "one"
+    assert reference.judge.run(reference.plans.plan_of(shared)).evidence.history.operations

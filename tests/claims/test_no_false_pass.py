@@ -250,7 +250,7 @@ def test_the_linearizability_search_takes_the_larger_limit() -> None:
 def test_a_run_at_the_event_limit_is_repeated(
     define: Define, monkeypatch: pytest.MonkeyPatch, events_max: int, verdict: str
 ) -> None:
-    for module in ("simulator.kernel", "campaigns.run_group"):
+    for module in ("simulator.kernel", "campaigns.judging"):
         monkeypatch.setattr(f"upheld.harness.{module}.EVENTS_MAX", events_max)
     row = run(define(antecedent=lambda evidence: len(evidence.history.operations) == 3))
     assert row.verdict == verdict

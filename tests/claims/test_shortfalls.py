@@ -172,7 +172,7 @@ Execute = Callable[..., Result]
 def determinism_check(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """Replace the determinism check, which starts a process."""
     check = Mock(side_effect=pass_determinism_check)
-    monkeypatch.setattr("upheld.harness.campaigns.determinism_jobs.check_digests", check)
+    monkeypatch.setattr("upheld.harness.campaigns.determinism.check_digests", check)
     return check
 
 
@@ -448,7 +448,7 @@ def test_a_corpus_plan_prevents_a_pass_if_it_is_killed_or_refuted(
     treatments: dict[str, str],
 ) -> None:
     monkeypatch.setattr(
-        "upheld.claims.verification.find_corpus_plans", lambda groups: [[each.plan(99)] for each in groups]
+        "upheld.claims.verification.find_corpus_plans", lambda groups: [[each.plans.draw(99)] for each in groups]
     )
     result = execute(VERIFY, Scenario(claim(at_seed(99, checker))), accept=accept)
     assert_verdict(result, verdict)
@@ -461,7 +461,7 @@ def test_only_verify_takes_a_witness_from_the_corpus(
     execute: Execute, monkeypatch: pytest.MonkeyPatch, command: str
 ) -> None:
     monkeypatch.setattr(
-        "upheld.claims.verification.find_corpus_plans", lambda groups: [[each.plan(99)] for each in groups]
+        "upheld.claims.verification.find_corpus_plans", lambda groups: [[each.plans.draw(99)] for each in groups]
     )
     result = execute(command, Scenario(claim(at_seed(99, refute), kind="sometimes")))
     assert_verdict(result, "upheld" if command == VERIFY else "undecided")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld.harness.campaigns import determinism_jobs
+from upheld.harness.campaigns import determinism, determinism_jobs
 from upheld.harness.campaigns.executors import Inline, SeedResult
 from upheld.histories.errors import NondeterministicRun
 
@@ -58,7 +58,7 @@ def test_a_slow_check_is_repeated_even_if_killed_runs_are_accepted(upheld, syste
     def differ(*_):
         raise NondeterministicRun("cell", "its runs differ")
 
-    monkeypatch.setattr(determinism_jobs, "check_digests", differ)
+    monkeypatch.setattr(determinism, "check_digests", differ)
     patch_checks(monkeypatch, lambda job, _: job.timeout_factor == 1)
     result = upheld("verify", system, "--variant", "reference", "--accept", "all")
     assert (result.status, "its runs differ" in result.err) == (2, True), result

@@ -12,8 +12,10 @@ import pytest
 from upheld.claims.conformance import loading
 from upheld.harness.campaigns import explainer, schedule
 from upheld.harness.campaigns.distinct import DistinctFailures
-from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.campaigns.run_group import MeasuringResult, RunGroup
+from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.campaigns.store import Store
+from upheld.harness.campaigns.tactics import FailedMeasurement
 from upheld.harness.campaigns.violations import Violation
 from upheld.harness.plan import module_of
 from upheld.harness.styles import calibration
@@ -106,7 +108,10 @@ def test_a_time_limit_before_a_failing_calibration_is_repeated_is_no_pass(confor
     def stop(_campaign):
         raise TimeUp
 
-    monkeypatch.setattr(RunGroup, "calibrate", lambda group, *_: ({}, [group.plans.draw(0)]))
+    def fail_measuring(group, *_):
+        return MeasuringResult({}, [FailedMeasurement(RunId.of_plan("calibration", group.plans.draw(0)))])
+
+    monkeypatch.setattr(RunGroup, "measure", fail_measuring)
     monkeypatch.setattr(schedule, "PlanBatch", stop)
     result = conform("--runs", 2, "--accept", "all")
     assert (result["verdict"], "during the calibration" in result["claims"][0]["reason"]) == ("undecided", True)

@@ -17,7 +17,7 @@ from upheld.claims.conformance.raft import build
 from upheld.claims.conformance.raft_reference import REFERENCE
 from upheld.claims.conformance.suite import SuiteClaim
 from upheld.conformance import MS, Cas, Delete, Get, Implementation, Join, Leave, Put, RaftNotes, Redirect, Result
-from upheld.harness.campaigns.run_group import EXTENSIONS_MAX
+from upheld.harness.campaigns.judging import EXTENSIONS_MAX
 from upheld.harness.shrinking.edits import extend_for
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan

@@ -13,11 +13,12 @@ import pytest
 from c_programs import SECOND, SOURCES
 
 from upheld import Plan, SimulatedCluster
-from upheld.harness.campaigns import determinism
+from upheld.harness.campaigns.determinism import load_system, take_snapshot
 from upheld.harness.campaigns.executors import MEMORY_MAX, Job
 from upheld.harness.campaigns.executors.remote import Host, Session, loads, pack
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Interpreter, Phases
+from upheld.harness.services.campaign import determinism
 from upheld.harness.services.description import stub
 from upheld.histories.errors import NondeterministicRun, UsageError
 
@@ -125,11 +126,11 @@ def test_the_debugger_is_refused(failure):
 @pytest.mark.slow
 def test_a_worker_with_another_executable_is_refused(programs, tmp_path):
     origin = write_project(programs, tmp_path)
-    system = determinism.load_system(f"{origin}:SYSTEM")
+    system = load_system(f"{origin}:SYSTEM")
     group = RunGroup(
         system=system, properties=(), origin=origin, variant="reference", workload="service", profile="calm"
     )
-    job, session = pack(Job("plan", group.plan, [0]), Session(MEMORY_MAX, 60))
+    job, session = pack(Job("plan", group.plans.draw, [0]), Session(MEMORY_MAX, 60))
     append_byte(tmp_path / "store")
     host = Host()
     try:
@@ -152,7 +153,7 @@ def test_a_difference_that_reaches_no_client_is_found(programs, tmp_path, monkey
     data = tmp_path / "data.txt"
     data.write_text("a")
     origin = write_project(programs, tmp_path, repr(f"{program} data.txt"))
-    system = determinism.load_system(f"{origin}:SYSTEM")
+    system = load_system(f"{origin}:SYSTEM")
     object.__setattr__(system.variants["reference"].host, "warm_up", id)
     plan = Plan(system=system.name, nodes=1, phases=Phases(*[SECOND // 20] * 4), python=Interpreter())
     digests = set()
@@ -164,10 +165,10 @@ def test_a_difference_that_reaches_no_client_is_found(programs, tmp_path, monkey
         return run
 
     def in_this_process(*_):
-        return determinism.take_snapshot(run_and_change(plan, system, trace="full"))
+        return take_snapshot(run_and_change(plan, system, trace="full"))
 
     monkeypatch.setattr(determinism, "run_plan", run_and_change)
-    monkeypatch.setattr(determinism, "_in_fresh_process", in_this_process)
+    monkeypatch.setattr(determinism, "run_in_fresh_process", in_this_process)
     with pytest.raises(NondeterministicRun, match=difference):
         determinism.check_digests([(plan, f"{origin}:SYSTEM")])
     assert len(digests) == 1

@@ -10,7 +10,7 @@ pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 
 BROKEN_SYSTEM_CALL = """
 from upheld import Service
-from upheld.harness.services.runtime.link import LINK
+from upheld.harness.services.runtime.core.link import LINK
 
 if LINK.name == "n1":
     from upheld.harness.services.runtime.executable import server

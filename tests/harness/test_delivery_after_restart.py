@@ -145,7 +145,8 @@ def test_a_saved_failure_stays_valid_when_the_budget_gains_the_kind() -> None:
         RunGroup(system=each, properties=(), workload="adding", variant="reference", profile="storm")
         for each in (WITHOUT, COUNTERS)
     )
-    assert all(old.digest_drawn(seed, "storm", None) == new.digest_drawn(seed, "storm", None) for seed in range(5))
+    for seed in range(5):
+        assert old.plans.digest_drawn(seed, "storm", None) == new.plans.digest_drawn(seed, "storm", None)
 
 
 def test_a_passive_fault_does_not_suspend_a_claim_about_one_lasting_crash() -> None:

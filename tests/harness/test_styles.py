@@ -344,7 +344,7 @@ def test_guided_groups_have_only_the_default_style() -> None:
     claim = Property(claim="any", checker=on_history(Linearizable(KeyValue())))
     group = RunGroup(system=STORE, properties=(claim,), variant="reference", workload="kv", profile="storm")
     assert group.plans.draw(1).style
-    assert not dataclasses.replace(group, is_guided=True).plan(1).style
+    assert not dataclasses.replace(group, is_guided=True).plans.draw(1).style
 
 
 def test_the_scripted_runs_of_the_store_suites_displace_no_style():

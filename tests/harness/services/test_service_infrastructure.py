@@ -6,21 +6,20 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace as replace_fields
+from service_plans import draw_plan, draw_with_timing
 
 from upheld import Fault, Plan, Service, UsageError, run_plan
 from upheld.claims.registry import load
 from upheld.claims.services.loading import _build
 from upheld.harness.faults.crash_causes import POWER_LOSS
 from upheld.harness.faults.infrastructure import NETWORK_KINDS, spare_infrastructure
-from upheld.harness.plan import Interpreter, Occurrence
+from upheld.harness.plan import Occurrence
 from upheld.harness.services.plans.faults import RESET, SUPPORTED, fault_kinds
-from upheld.harness.services.plans.measurement import Measurer
-from upheld.harness.services.plans.planner import Planner
 from upheld.harness.services.plans.probing import ServiceTiming
+from upheld.harness.services.plans.rotation import CLASSIC_OUTAGES, TURNS
 from upheld.harness.shrinking.failure import Preconditions, find_spared
 from upheld.harness.simulator.checks import check_plan
-from upheld.harness.styles import CLASSIC_OUTAGES, STYLES, TURNS, draw_plan
-from upheld.harness.styles.calibration import Calibration
+from upheld.harness.styles import STYLES
 from upheld.impl.node import MS, SECOND
 from upheld.testing.cluster_machine import _list_faults
 
@@ -35,15 +34,13 @@ def system_of(**options):
 
 
 @pytest.fixture
-def draw(monkeypatch):
+def draw():
     timing = ServiceTiming(startup_ns=SECOND, latency_ns=10 * MS, scale_ns=2 * SECOND)
-    monkeypatch.setattr(Measurer, "timing", lambda *_: timing)
-    monkeypatch.setattr(Planner, "_interpreter", lambda *_: Interpreter())
 
     def draw_faults(style, seeds=range(12), **options):
         system = system_of(**options)
-        arguments = {"workload": "service", "profile": ALL_FAULTS, "calibration": Calibration()}
-        plans = [draw_plan(system, seed=seed, style=style, **arguments) for seed in seeds]
+        arguments = {"workload": "service", "profile": ALL_FAULTS}
+        plans = [draw_with_timing(system, timing, seed=seed, style=style, **arguments) for seed in seeds]
         for plan in plans:
             check_plan(plan, system)
         return [fault for plan in plans for fault in plan.faults]

@@ -4,11 +4,11 @@ from itertools import pairwise
 from pathlib import Path
 
 import pytest
+from service_plans import draw_plan
 
 from upheld import Refuted, Upheld, run_plan
 from upheld.claims.services.loading import service_module
-from upheld.harness.styles import draw_plan
-from upheld.harness.styles.calibration import Calibration
+from upheld.harness.services.campaign.tactics import planner_of
 
 pytestmark = pytest.mark.slow
 
@@ -27,8 +27,8 @@ def test_one_opening_tells_an_object_from_its_faulty_twin(name, prefix, expected
 @pytest.mark.parametrize("seed", [9, 29, 1239])
 def test_other_calls_and_faults_follow_the_opening(seed):
     system = service_module(f"{FILE}:STORE").SYSTEM
-    calls = system.variant("reference").workloads["service"].opening.calls
-    plan = draw_plan(system, workload="service", profile="delay,partition,pause", seed=seed, calibration=Calibration())
+    calls = planner_of(system).opening.calls
+    plan = draw_plan(system, workload="service", profile="delay,partition,pause", seed=seed, is_calibrated=False)
     operations = list(run_plan(plan, system).evidence.history.operations)
     opening = operations[: len(calls)]
     later = operations[len(calls) :]

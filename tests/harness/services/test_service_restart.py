@@ -5,12 +5,12 @@ import re
 from pathlib import Path
 
 import pytest
+from service_plans import draw_plan
 
 from upheld import SimulatedCluster, UsageError, run_plan
 from upheld.checkers.runs.timeline import Timeline
 from upheld.harness.faults import kinds_of
 from upheld.harness.services.machines.host import sharing_servers
-from upheld.harness.styles import draw_plan
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 

@@ -4,6 +4,7 @@ import pickle
 from pathlib import Path
 
 import pytest
+from service_plans import draw_plan
 
 from upheld import Refuted
 from upheld.claims.claim import Trials
@@ -14,7 +15,8 @@ from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import parse_plan, write_plan
 from upheld.harness.services.plans.faults import SUPPORTED
 from upheld.harness.services.plans.probing import Probe
-from upheld.harness.styles import ROTATION, STYLES, draw_plan
+from upheld.harness.services.plans.rotation import ROTATION
+from upheld.harness.styles import STYLES
 from upheld.harness.styles.calibration import known_calibrations
 from upheld.harness.swarm import kinds_within
 
@@ -32,7 +34,7 @@ def test_the_budget_of_a_service_allows_every_supported_fault():
 
 def test_styles_spare_protected_nodes_and_send_requests_only_to_targets():
     system = load(f"{FILE}:PROTECTED").system
-    seeds = range(2 * len(ROTATION))
+    seeds = range(len(ROTATION))
     plans = [draw_plan(system, workload="service", profile="crash,partition", seed=seed) for seed in seeds]
     plans.append(draw_plan(system, workload="service", profile="crash,partition", seed=0, style="rounds"))
     replaced = {"dense", "message-kinds", "replayed-messages"}
@@ -49,7 +51,7 @@ def test_a_failure_in_a_short_run_replays_and_shrinks():
     registry = open_registry([origin])
     (group,) = run_groups(registry.select([origin]), registry, Options())
     (claim,) = group.properties
-    runs = (group.judge.run(plan) for plan in map(group.plan, range(len(ROTATION))) if plan.style)
+    runs = (group.judge.run(plan) for plan in map(group.plans.draw, range(len(ROTATION))) if plan.style)
     run = next(run for run in runs if isinstance(group.judge.check(claim, run), Refuted))
     assert group.judge.run(parse_plan(write_plan(run.plan))).digest == run.digest
     shrunk = shrink_failure(group, claim.claim, group.judge.check(claim, run).anomaly.kind, None, run.plan.seed)
@@ -71,7 +73,7 @@ def test_a_worker_draws_the_same_plan_without_measuring_again(origin, monkeypatc
     plan, pickled = group.plans.draw(0), pickle.dumps(group)
     known_calibrations(group.system).clear()
     monkeypatch.setattr(Probe, "measure_startup", lambda *_, **__: pytest.fail("measured again"))
-    assert pickle.loads(pickled).plan(0) == plan
+    assert pickle.loads(pickled).plans.draw(0) == plan
     known_calibrations(group.system).clear()
     with pytest.raises(pytest.fail.Exception):
         group.plans.draw(0)

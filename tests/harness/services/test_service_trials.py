@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import msgspec
 import pytest
+from service_plans import draw_plan, draw_with_timing
 
 from upheld import Service
 from upheld.checkers.minimal import run_proposals
@@ -15,20 +16,18 @@ from upheld.claims.naming import find_system
 from upheld.claims.services import steps as step_evidence
 from upheld.claims.services.loading import _build
 from upheld.harness.campaigns.features import count_uses
-from upheld.harness.plan import Interpreter, Occurrence, PlannedOperation, read_plan
+from upheld.harness.plan import Occurrence, PlannedOperation, read_plan
+from upheld.harness.services.campaign.tactics import planner_of
 from upheld.harness.services.exchanges.naming import StepName
 from upheld.harness.services.machines.host import sharing_servers
 from upheld.harness.services.plans import steps
-from upheld.harness.services.plans.measurement import Measurer
-from upheld.harness.services.plans.planner import Planner
 from upheld.harness.services.plans.probing import ServiceTiming
+from upheld.harness.services.plans.rotation import STEPS
 from upheld.harness.services.plans.steps import Action, Step, StepList
 from upheld.harness.services.plans.trials import TRIALS_PER_RUN, list_trials
 from upheld.harness.shrinking.trials import keep_one_trial
 from upheld.harness.simulator.checks import check_plan
 from upheld.harness.simulator.run import run_plan
-from upheld.harness.styles import STEPS, draw_plan
-from upheld.harness.styles.calibration import Calibration
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import History
 from upheld.histories.values import Map
@@ -94,14 +93,12 @@ def test_an_excluded_fault_is_left_out(profile, options, kinds):
 
 
 @pytest.fixture
-def draw(monkeypatch):
-    monkeypatch.setattr(Measurer, "timing", lambda *_: ServiceTiming(SECOND, 10 * MS, SECOND))
-    monkeypatch.setattr(Measurer, "steps", lambda *_: FOUND)
-    monkeypatch.setattr(Planner, "_interpreter", lambda *_: Interpreter())
+def draw():
+    timing = ServiceTiming(SECOND, 10 * MS, SECOND)
 
     def draw_run(number, **options):
         system = _build(replace(STORE, **options), "store", f"{__file__}:STORE")["SYSTEM"]
-        plan = draw_plan(system, seed=9, workload="service", profile=ALL, calibration=Calibration(), trial_run=number)
+        plan = draw_with_timing(system, timing, steps=FOUND, seed=9, workload="service", profile=ALL, trial_run=number)
         check_plan(plan, system)
         return plan
 
@@ -195,7 +192,7 @@ def test_a_rival_whose_reply_was_never_held_stays_out_of_later_trials(sharing):
 @pytest.mark.linux("runs simulated services")
 def test_the_steps_of_shared_are_listed_once_and_get_no_rival(sharing):
     system, plan = sharing
-    planner = system.variant("reference").workloads["service"]
+    planner = planner_of(system)
     runs = list_trials(planner.service, planner.measurer.known_steps(plan.nodes), ALL)
     found = [(each.step.label, each.fault) for run in runs for each in run if "seat-?-?" in each.step.name]
     assert found == [("shared: POST /seat-?-?/claim/-?", fault) for fault in ("crash", "reply-lost")]

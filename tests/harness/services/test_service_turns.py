@@ -4,19 +4,17 @@ from dataclasses import replace
 from itertools import pairwise, product
 
 import pytest
+from service_plans import draw_plan, draw_with_timing, make_measurement
 
 from upheld import GetsAndPuts, Service
 from upheld.claims.services.loading import _build
-from upheld.harness.plan import Interpreter, PlannedOperation, parse_plan, write_plan
+from upheld.harness.plan import PlannedOperation, parse_plan, write_plan
 from upheld.harness.services.machines.transport import RETRANSMIT_MIN_NS
 from upheld.harness.services.plans.measurement import Measurer
 from upheld.harness.services.plans.operations import postpone_to_requests
-from upheld.harness.services.plans.planner import Planner
 from upheld.harness.services.plans.probing import ServiceTiming
 from upheld.harness.services.plans.turns import Request
 from upheld.harness.simulator.checks import check_plan
-from upheld.harness.styles import draw_plan
-from upheld.harness.styles.calibration import Calibration
 from upheld.impl.node import MS, SECOND
 
 TIMING = ServiceTiming(startup_ns=SECOND, latency_ns=10 * MS, scale_ns=2 * SECOND)
@@ -39,14 +37,12 @@ SERVICES = [
 
 
 @pytest.fixture
-def draw(monkeypatch):
+def draw():
     def draw_plans(*, timing=TIMING, style="turns", seeds=range(6), **options):
-        monkeypatch.setattr(Measurer, "timing", lambda *_: timing)
-        monkeypatch.setattr(Planner, "_interpreter", lambda *_: Interpreter())
         service = replace(STORE, **options)
         system = _build(service, "store", f"{__file__}:STORE")["SYSTEM"]
-        arguments = {"workload": "service", "profile": ",".join(service.faults), "calibration": Calibration()}
-        plans = [draw_plan(system, seed=seed, style=style, **arguments) for seed in seeds]
+        arguments = {"workload": "service", "profile": ",".join(service.faults)}
+        plans = [draw_with_timing(system, timing, seed=seed, style=style, **arguments) for seed in seeds]
         for plan in plans:
             check_plan(parse_plan(write_plan(plan)), system)
         return plans
@@ -301,7 +297,7 @@ def test_every_rotation_has_each_classic_outage_and_the_first_comes_soon(draw, f
 
 def test_a_classic_outage_needs_no_calibration(draw, monkeypatch):
     monkeypatch.setattr("upheld.harness.styles.Draft", None)
-    monkeypatch.setattr("upheld.harness.styles.calibrate", None)
+    monkeypatch.setattr(Measurer, "measure", lambda *_: make_measurement(TIMING)._replace(calibration=None))
     system = _build(STORE, "store", f"{__file__}:STORE")["SYSTEM"]
     (plan,) = draw(style=CLASSIC, seeds=[0])
     assert draw_plan(system, workload="service", profile=plan.profile, seed=0) == plan
