@@ -25,19 +25,25 @@ from ..histories.event import PHASES, Missing
 from ..histories.history import History
 from ..histories.text import as_names
 from ..specs import objects
-from ..specs.consistency.lattice import Contradiction, family, frontier, weaker
 from ..specs.model import Model
 from ..specs.objects.base import BuiltinModel
 from ..specs.objects.registry import model_named
 from ..usercode.time_limits import TimeUp, time_limit
-from .assessment import Assessment, Question
-from .assumptions import allow_for_omissions, with_initial_value
-from .consistency import LINEARIZABLE, ConsistencyCheck
-from .context import make_self_contained
-from .coverage import WEAKER_READING, coverage_of, decide_operations
-from .evidence import waive_evidence
-from .inference import InferenceResult, infer
-from .initial_state import (
+from .verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, undecided_on
+lazy from ..specs.consistency.lattice import Contradiction, family, frontier, weaker
+lazy from . import convergence_advice as advice
+lazy from .assessment import Assessment, Question
+lazy from .assumptions import allow_for_omissions, with_initial_value
+lazy from .closing import close_explanations  # only a refutation needs it
+lazy from .consistency import LINEARIZABLE, ConsistencyCheck
+lazy from .context import make_self_contained
+lazy from .convergence.decision import decide
+lazy from .convergence.final_reads import mark_settled_reads, with_final_actions
+lazy from .convergence.overwrites import find_lost_overwrite
+lazy from .coverage import WEAKER_READING, coverage_of, decide_operations
+lazy from .evidence import waive_evidence
+lazy from .inference import InferenceResult, infer
+lazy from .initial_state import (
     account_for_start,
     describe_start,
     doubt_initial_object,
@@ -49,19 +55,13 @@ from .initial_state import (
     spread_initial_object,
     validate_initial_by_key,
 )
-from .isolation.levels import LEVELS, STRICT
-from .linearizability import LinearizabilityCheck
-from .linearizability.conditions import check_condition
-from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
-from .reads_from.relation import Outside
-from .uncertain_times import account_for_times, logger_entry, may_start_earlier, with_earlier_starts
-from .verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, undecided_on
-lazy from . import convergence_advice as advice
-lazy from .closing import close_explanations  # only a refutation needs it
-lazy from .convergence.decision import decide
-lazy from .convergence.final_reads import mark_settled_reads, with_final_actions
-lazy from .convergence.overwrites import find_lost_overwrite
+lazy from .isolation.levels import LEVELS, STRICT
+lazy from .linearizability import LinearizabilityCheck
+lazy from .linearizability.conditions import check_condition
+lazy from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
+lazy from .reads_from.relation import Outside
 lazy from .reordered_writes import find_reordered_writes
+lazy from .uncertain_times import account_for_times, logger_entry, may_start_earlier, with_earlier_starts
 lazy from .versioned.options import check_with_options
 lazy from .weakest import find_weakest_violated, weakest_known_violated
 

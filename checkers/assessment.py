@@ -21,9 +21,9 @@ from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
 from .coverage import with_coverage
 from .inference import InferenceResult
 from .inference.named_checkers import NAMED_CHECKERS, SET_CHECKERS
-from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
+lazy from .linearizability.conditions import CONDITIONS
 lazy from .register_graph import build_graph
 
 if TYPE_CHECKING:  # `dataclass` would resolve a lazy name that begins the type of a field

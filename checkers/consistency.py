@@ -22,12 +22,12 @@ from ..specs.consistency.models import MODELS
 from ..specs.model import Model
 from .assumptions import with_initial_value
 from .evidence import EvidenceResult, count_evidence
-from .isolation.levels import CAUSAL, LEVELS, STRICT
 from .linearizability import LinearizabilityCheck
 from .linearizability.observed import effects_of
 from .reads_from.relation import READS, WRITES, Outside
 from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
 lazy from .isolation.decision import IsolationCheck
+lazy from .isolation.levels import CAUSAL, LEVELS, STRICT
 lazy from .visibility.interpretation import reads_single_values
 lazy from .visibility.stage import SearchStage
 

@@ -12,13 +12,13 @@ from msgspec import structs
 from ..histories.columnar.columns import ABSENT, CODES, KINDS
 from ..histories.coverage import ACCEPT_ALL, Coverage, CoverageEntry, OutcomeCounts
 from ..histories.event import Kind
-from ..histories.fields import IGNORED_SO_FAR, account_for_fields
 from ..histories.history import History
 from ..histories.text import counted
-from .advice import Advice
-from .evidence import waive_evidence
 from .parts import Part
 from .verdict import Anomaly, Checker, Refuted, Undecided, Upheld, Verdict, finding_fields
+lazy from ..histories.fields import IGNORED_SO_FAR, account_for_fields
+lazy from .advice import Advice
+lazy from .evidence import waive_evidence
 
 FINAL_READS: Final = "final-reads"
 """The name of the coverage entry for the acknowledged writes."""

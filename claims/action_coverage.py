@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ..checkers.traces.refines import mappings_of
 from ..histories.coverage import CoverageEntry
-from ..specs.protocols.rules import rules_of
 from .claim import Claim, Trials
+lazy from ..checkers.traces.refines import mappings_of
+lazy from ..specs.protocols.rules import rules_of
 
 
 def action_entries(claim: Claim, steps: Mapping[str, int]) -> Iterator[CoverageEntry]:

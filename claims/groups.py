@@ -14,8 +14,6 @@ from ..harness.campaigns.run_group import ForbiddenExceptions, RunGroup
 from ..harness.campaigns.source import user_sources
 from ..harness.modules import names_built_in, names_service
 from ..harness.plan import Plan, read_plan
-from ..harness.platform_support import Feature, require_platform
-from ..harness.services.plans.faults import list_named
 from ..harness.simulator.checks import check_definition
 from ..harness.simulator.run import Run
 from ..harness.system import System
@@ -25,9 +23,11 @@ from .conformance.exceptions import exception_claim
 from .conformance.suite import SuiteClaim, needed_notes, needs_requests
 from .digests import PACKAGE_PATH
 from .registry import Module, Registry, load
-from .services.localhost import require_declared_addresses
-from .services.properties import require_working_queries
 from .stored_kills import vagueness
+lazy from ..harness.platform_support import Feature, require_platform
+lazy from ..harness.services.plans.faults import list_named
+lazy from .services.localhost import require_declared_addresses
+lazy from .services.properties import require_working_queries
 
 CORPUS: Final = PACKAGE_PATH / "histories" / "corpus"
 """The regression corpus: shrunk failing plans by system."""

@@ -7,7 +7,6 @@ from typing import Any
 
 import msgspec
 
-from ..checkers.traces.reached import StatesReached
 from ..checkers.verdict import most_severe_name
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.distinct import DistinctFailure
@@ -18,6 +17,7 @@ from ..histories.truth import require_upheld
 from ..platforms import shell
 from .applicability import NotApplicable
 from .code_coverage import CodeCoverage
+lazy from ..checkers.traces.reached import StatesReached
 
 
 class FailureResult(msgspec.Struct, frozen=True, kw_only=True):

@@ -29,9 +29,9 @@ from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
 from .conformance.suite import needs_requests
 from .registry import Registry
-from .services.coverage import by_relevance, untried_calls, untried_faults
-from .services.steps import list_trial_runs, step_entries
-from .services.substitutions import substitution_entries
+lazy from .services.coverage import by_relevance, untried_calls, untried_faults
+lazy from .services.steps import list_trial_runs, step_entries
+lazy from .services.substitutions import substitution_entries
 
 
 @dataclass(frozen=True, kw_only=True)

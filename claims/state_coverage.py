@@ -6,10 +6,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from ..checkers.traces.mapping import TraceMapping, get_from_evidence
-from ..checkers.traces.note_events import notes
-from ..checkers.traces.reached import Arrival, StatesReached, find_arrivals, states_reached
-from ..checkers.traces.refines import mappings_of, reading
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.checking import MAPPING_ADVICE
 from ..harness.campaigns.options import Options
@@ -20,6 +16,10 @@ from ..usercode.blame import blaming
 from .claim import Claim, Trials
 from .groups import claim_at
 from .registry import Registry
+lazy from ..checkers.traces.mapping import TraceMapping, get_from_evidence
+lazy from ..checkers.traces.note_events import notes
+lazy from ..checkers.traces.reached import Arrival, StatesReached, find_arrivals, states_reached
+lazy from ..checkers.traces.refines import mappings_of, reading
 
 
 def with_state_coverage(group: RunGroup, registry: Registry, options: Options) -> RunGroup:

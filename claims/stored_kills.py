@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from .claim import Claim
 from .digests import implementation_digest
 from .registry import BUILT_IN, Registry
-from .results import ClaimResult
+lazy from .results import ClaimResult
 
 KILLS: Final = Path(__file__).with_name("kills")
 

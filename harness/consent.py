@@ -14,7 +14,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Final
 
-import click
+lazy import click
 
 from ..histories.errors import UsageError
 from ..histories.text import escape

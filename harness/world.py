@@ -24,10 +24,8 @@ import msgspec
 
 from ..checkers.verdict import Verdict
 from ..histories.errors import UsageError
-from ..histories.files import read_trace
 from ..histories.history import History
 from ..histories.kept import KeptEvidence, RecordedVerdict, RunRecord
-from ..histories.steps import StepRecord, read_steps
 from ..histories.text import escape
 from ..histories.trace import Trace
 from ..usercode.loading import load_object
@@ -37,6 +35,8 @@ from .modules import import_plugin, names_service, origin_of_file
 from .old_verdicts import infer_sometimes
 from .plan import Plan, read_plan
 from .witnesses import claim_verdict
+lazy from ..histories.files import read_trace
+lazy from ..histories.steps import StepRecord, read_steps
 
 __all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "SavedRun", "World", "find_plan", "load_world", "register_world"]
 

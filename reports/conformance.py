@@ -19,9 +19,9 @@ from ..usercode.ownership import display_path
 from .code_coverage import unreached_in_goroutines, unreached_in_program, unreached_lines
 from .diagnosis import render_diagnosis
 from .distinct import render_distinct
-from .findings import group_by_reason
 from .summaries import format_names, render_next, render_remarks
 from .text import SIGNS, STYLES, Headed, Indented, indented, tally, verdict_word
+lazy from .findings import group_by_reason
 
 
 def render_suite(result: SuiteResult, *, has_details: bool = False, in_test: bool = False) -> RenderableType:

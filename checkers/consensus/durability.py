@@ -12,8 +12,8 @@ from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, number
 from ..verdict import Anomaly
 from .log_state import KnownLog, LogChange, LogEntry, Members, Quorum, is_same
-from .paxos import ballot_of
 from .replicas import LogProperty
+lazy from .paxos import ballot_of
 
 
 class _Promise(NamedTuple):

@@ -18,7 +18,7 @@ from ..runs.notes import milliseconds, number, quote
 from ..runs.timeline import FOREVER, Partition, Timeline, named_by
 from ..runs.unknown_faults import describe_unknown
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, most_severe
-from .paxos import Ballot, ballot_of
+lazy from .paxos import Ballot, ballot_of
 
 METHOD: Final = "timing during the fault phase"
 QUOTED_NOTES_MAX: Final = 6

@@ -27,13 +27,13 @@ from msgspec.structs import replace
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.trace import LIFECYCLE, Note
-from ..grouping import group_by
 from ..verdict import Undecided, Verdict, conclude
 from .deadline import METHOD, Bound, BoundedLiveness, Deadline, as_sent, is_cut_off, nanoseconds, waited_ns
-from .delays import delays_of
-from .notes import milliseconds, quote
 from .progress import every_operation, format_with_times
 from .timeline import FOREVER, Period, Timeline, is_during
+lazy from ..grouping import group_by
+lazy from .delays import delays_of
+lazy from .notes import milliseconds, quote
 
 ROUND_TRIPS_MIN: Final = 5
 """How many slow round trips must fit into the shortest timeout."""

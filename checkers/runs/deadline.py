@@ -21,9 +21,9 @@ from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.trace import Note
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from .delays import delays_of
-from .notes import milliseconds, quote
 from .timeline import Timeline
+lazy from .delays import delays_of
+lazy from .notes import milliseconds, quote
 
 Bound: TypeAlias = int | Callable[[Evidence], int]
 """A duration in nanoseconds, or a function that computes it from the evidence."""

@@ -8,9 +8,9 @@ from ...histories.event import Operation
 from ...histories.evidence import Evidence
 from ..verdict import Undecided, Upheld, Verdict
 from .deadline import METHOD, BoundedLiveness, ask_to_retry
-from .notes import format_with_error, milliseconds
-from .recovery import Recovery, find_unserved
 from .timeline import Timeline
+lazy from .notes import format_with_error, milliseconds
+lazy from .recovery import Recovery, find_unserved
 
 ATTEMPTS_MIN: Final = 2
 """How many attempts of an action must fail for a refutation. One may be lost to a spurious election."""

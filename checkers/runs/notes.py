@@ -8,9 +8,9 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Operation
 from ...histories.trace import FACTS, Note
 from ...histories.values import Value
-from ..abbreviation import abbreviate
 from ..parts import Part
 from ..verdict import Anomaly
+lazy from ..abbreviation import abbreviate
 
 FACT_INDEX: Final = {(kind, name): place for kind, names in FACTS.items() for place, name in enumerate(names)}
 """The index of each fact in a note, by (note kind, fact name)."""

@@ -12,11 +12,11 @@ from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.session_names import client_of_session
 from ...histories.values import identity
-from ..grouping import group_by
 from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .deadline import METHOD, BoundedLiveness, as_sent, ask_to_retry, is_cut_off, waited_ns
-from .notes import format_with_error, milliseconds
 from .timeline import Timeline, is_during
+lazy from ..grouping import group_by
+lazy from .notes import format_with_error, milliseconds
 
 
 def every_operation(_operation: Operation, _evidence: Evidence) -> bool:

@@ -14,13 +14,13 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from ...specs.protocols.rules import canonical_of, rules_of
 from ...specs.protocols.values import format_value
-from ..exploration import explore
 from .mapping import Event, TraceMapping, get_run_of, open_log
-from .runs import runs_in
 from .validate import validate
-from .validator import run_of_trail
+lazy from ...specs.protocols.rules import canonical_of, rules_of
+lazy from ..exploration import explore
+lazy from .runs import runs_in
+lazy from .validator import run_of_trail
 
 NEAR_STATES_MAX: Final = 5_000
 """The number of states nearest to the initial state that coverage is measured against."""

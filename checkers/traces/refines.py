@@ -14,9 +14,10 @@ from ..verdict import AllOf, Refuted, RunChecker, Verdict, with_keyword_advice
 from .lines import Event, as_lines, format_event
 from .mapping import TraceMapping, get_from_evidence, get_run_of, open_log
 from .note_events import HEADER, note_event, note_lines
-from .runs import Settings, check_logs
-from .validate import Validator, validate
-from .verdicts import CHECKER, run_verdict, tally_of, with_tally
+from .validate import validate
+lazy from .runs import Settings, check_logs
+lazy from .validator import Validator
+lazy from .verdicts import CHECKER, run_verdict, tally_of, with_tally
 
 __all__ = ["Refines"]
 

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from ...specs.protocols.rules import SpecStep, rules_of
 from ..garbage import collector_paused
-from .backtracking import search_with_backtracking
-from .errors import MappingError
-from .fields import agrees
 from .lines import Event
 from .mapping import TraceMapping
-from .orders import LineOrder
-from .prepared import Entry, as_prepared
-from .progress import Progress
-from .validator import StopReason, Validator, new_validator
+lazy from ...specs.protocols.rules import SpecStep, rules_of
+lazy from .backtracking import search_with_backtracking
+lazy from .errors import MappingError
+lazy from .fields import agrees
+lazy from .orders import LineOrder
+lazy from .prepared import Entry, as_prepared
+lazy from .progress import Progress
+lazy from .validator import StopReason, Validator, new_validator
 
 __all__ = ["Validator", "new_validator", "try_entry", "validate", "verify_witness"]
 

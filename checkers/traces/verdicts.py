@@ -9,17 +9,17 @@ from typing import Any, Final
 
 from ...specs.protocols.values import format_value
 from ..coverage import add_entries
-from ..exploration.coverage import UNUSED_INITIAL_STATES
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
-from .accounting import Tally, vacuous_reason
 from .errors import located_error
-from .interleaving import InterleavingResult
 from .lines import Place, format_event
-from .mismatch import closest_mismatch
-from .mutations import MutationResult
-from .prepared import Entry, PreparedLog, as_prepared
 from .validate import try_entry
-from .validator import StopReason, Validator, count_actions, run_of_trail, unlink
+lazy from ..exploration.coverage import UNUSED_INITIAL_STATES
+lazy from .accounting import Tally, vacuous_reason
+lazy from .interleaving import InterleavingResult
+lazy from .mismatch import closest_mismatch
+lazy from .mutations import MutationResult
+lazy from .prepared import Entry, PreparedLog, as_prepared
+lazy from .validator import StopReason, Validator, count_actions, run_of_trail, unlink
 
 __all__ = [
     "CHECKER", "format_event", "interleaving_verdict", "run_verdict", "tally_of", "trace_verdict", "with_mutations",

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from typing import Any, Final, NamedTuple
 
 from ...checkers.assess import check_linearizability
-from ...checkers.runs.notes import milliseconds
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ...harness.experiment import acknowledged_write, delay_partition, experiment_plan
 from ...harness.plan import Plan
@@ -15,8 +14,9 @@ from ...harness.simulator.run import run_plan
 from ...harness.system import System
 from ...histories.history import History
 from ...specs.model import Model
-from ..availability import CapResult, cap
 from ..claim import Claim, Examination
+lazy from ...checkers.runs.notes import milliseconds
+lazy from ..availability import CapResult, cap
 
 CLAIM_PREFIX: Final = "cap.experiment."
 

@@ -6,8 +6,6 @@ from collections.abc import Callable
 from itertools import groupby
 from typing import Any, Final
 
-from ...checkers.coverage import add_entries
-from ...checkers.grouping import group_by
 from ...checkers.runs.calm import Settles
 from ...checkers.verdict import Upheld, Verdict
 from ...histories.coverage import CoverageEntry
@@ -15,11 +13,13 @@ from ...histories.evidence import Evidence
 from ...histories.trace import Note
 from ..claim import Trials
 from ..parameters import setting
-from . import raft_plans, raft_risks, recovery
 from .implementation import Implementation
 from .stores.common import RANDOM
 from .stores.timing import SUITE_SETTINGS, longest_timeout_ns, settings_of, timeouts_ns
 from .suite import SuiteClaim
+lazy from ...checkers.coverage import add_entries
+lazy from ...checkers.grouping import group_by
+lazy from . import raft_plans, raft_risks, recovery
 
 NO_LEADER: Final = CoverageEntry(
     kind="caveat", name="not tested: whether leadership settles, because no node reports a leader", treatment="ignored"

@@ -21,11 +21,11 @@ from ...impl.conformance.log.reports import Duties
 from ...impl.conformance.raft import MembershipClient
 from ...impl.consensus.client import StoreClient
 from ...impl.consensus.raft.operator import RaftOperator
-from .crdts.kinds import KINDS, TRANSACTION
-from .crdts.profile import ATTRIBUTES, REPLICATION, profile_of
 from .implementation import Implementation
-from .partitioning.suites import REFERENCE as PARTITIONER
 from .suite import Suite, SuiteClaim, is_log_core
+lazy from .crdts.kinds import KINDS, TRANSACTION
+lazy from .crdts.profile import ATTRIBUTES, REPLICATION, profile_of
+lazy from .partitioning.suites import REFERENCE as PARTITIONER
 
 
 class SuiteDescription(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

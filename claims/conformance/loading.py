@@ -14,10 +14,6 @@ from types import ModuleType
 from typing import Final
 
 from ...harness.modules import ProgramOrigin, import_plugin, origin_of_file, program_of, split_origin
-from ...harness.programs.bridge.connection import Connection
-from ...harness.programs.bridge.pool import connect, forget_programs
-from ...harness.programs.go.package import GoPackage
-from ...harness.programs.labs.build import is_lab
 from ...harness.services.description.definition import Service
 from ...harness.system import System
 from ...harness.traits import SUITE_TRAITS, TRAITS_ATTRIBUTE
@@ -30,8 +26,12 @@ from .catalog import suite_named
 from .description import build_described
 from .exceptions import with_exception_claim
 from .implementation import Implementation
-from .programs import build_for_program
 from .suite import SERVICE_SUITES, Suite, SuiteClaim
+lazy from ...harness.programs.bridge.connection import Connection
+lazy from ...harness.programs.bridge.pool import connect, forget_programs
+lazy from ...harness.programs.go.package import GoPackage
+lazy from ...harness.programs.labs.build import is_lab
+lazy from .programs import build_for_program
 lazy from .services import build_for_service
 
 PACKAGE: Final = __name__.partition(".")[0]

@@ -40,8 +40,8 @@ from . import raft_risks as risks
 from .calm import log_settles_claim, new_terms
 from .raft_plans import partition_timeout_ns, recovery_bound_ns
 from .stores.availability import IfKeysReadable
-from .stores.reads import check_durable_writes
 from .suite import SuiteClaim
+lazy from .stores.reads import check_durable_writes
 
 GUIDE: Final = "guide, chapter 2, Consensus Algorithms"
 RAFT_PAPER: Final = "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version)"

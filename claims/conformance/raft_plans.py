@@ -51,13 +51,13 @@ from ...histories.evidence import Evidence
 from ...impl.node import MS, Rng
 from ..parameters import setting
 from .raft_handovers import write_handovers
-from .raft_membership import write_membership_scenario
-from .raft_reelections import write_reelections
-from .raft_repairs import SNAPSHOT_EVERY_MAX, write_last_repair, write_repairs
 from .raft_risks import SAFEGUARDS
 from .raft_scenarios import SCENARIO_FAULTS, Scenario, draw_roles, write_scenarios
 from .raft_script import Script
 from .raft_successions import write_succession
+lazy from .raft_membership import write_membership_scenario
+lazy from .raft_reelections import write_reelections
+lazy from .raft_repairs import SNAPSHOT_EVERY_MAX, write_last_repair, write_repairs
 
 GENERATED_TIMEOUT_NS: Final = 100 * MS
 """The maximum election timeout for which the generated schedules are made."""

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import Any, Final
 
-from ...checkers.consensus.antecedents import WRITES
 from ...checkers.runs.timeline import Timeline
 from ...harness.simulator.cluster import RETRY_DELAY_NS
 from ...histories.event import Kind, Operation
@@ -14,6 +13,7 @@ from ...histories.evidence import Evidence
 from ...histories.trace import Note
 from ...histories.values import identity
 from ..parameters import client_timeout_ns, setting
+lazy from ...checkers.consensus.antecedents import WRITES
 
 DISRUPTIVE_FAULTS: Final = frozenset({"loss", "delay", "partition", "crash"})
 """Transient faults during which a membership change counts as tested."""

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from ...checkers.runs.progress import Progress, every_operation
 from ...harness.plan import Plan, PlannedOperation
-from ...harness.shrinking.edits import extend_until
 from ...harness.system import Stage, Workload, has_independent_requests
 from ...harness.timing import PlanningWorkload
 from ...histories.event import Operation
@@ -18,8 +17,9 @@ from ...impl.node import Rng
 from ..claim import Trials
 from .stores.common import BOUND
 from .stores.timing import fit_to_timeouts, recovery_ns, settings_of
-from .stores.workloads import with_jitter
 from .suite import SuiteClaim
+lazy from ...harness.shrinking.edits import extend_until
+lazy from .stores.workloads import with_jitter
 
 
 def recovery_bound_ns(evidence: Evidence) -> int:

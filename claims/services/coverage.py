@@ -6,13 +6,13 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Final
 
-from ...checkers.inference.named_checkers import SET_CHECKERS
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults import PROFILES
 from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.services.description.definition import DEFAULT_FAULTS
 from ...harness.services.plans.faults import RESET, has_resets
 from ...histories.coverage import CoverageEntry
+lazy from ...checkers.inference.named_checkers import SET_CHECKERS
 lazy from ...harness.services.campaign.tactics import planner_of
 lazy from ...harness.services.plans.opening import OPENING_EVERY, has_opening
 

@@ -28,7 +28,7 @@ from ...checkers.traces.mapping import (
 )
 from ...checkers.traces.note_events import header_event, note_event
 from ...checkers.traces.refines import reading, require_header_step
-from ...checkers.traces.validate import Validator, new_validator
+from ...checkers.traces.validator import Validator, new_validator
 from ...histories.trace import Note
 from .actor import Observation
 from .numbering import Numbering

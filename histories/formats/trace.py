@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from ..errors import MalformedHistory
-from ..io.sources import Source
 from ..trace import Trace
 from ..values import to_json
 from .json.jsonl import decode_object
 from .json.notes import decode_note, encode_note
+lazy from ..io.sources import Source
 
 VERSION: Final = 1
 

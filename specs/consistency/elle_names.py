@@ -10,7 +10,7 @@ from typing import Final
 
 from ...histories.errors import UsageError
 from .models import MODELS
-from .vocabulary import ANOMALIES
+lazy from .vocabulary import ANOMALIES
 
 _SYNONYMS: Final[Mapping[str, tuple[str, ...]]] = {
     "read-uncommitted": ("pl-1", "ru"),

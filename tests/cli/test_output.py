@@ -80,6 +80,17 @@ def test_check_imports_nothing_heavy_but_numpy(
     assert {*HEAVY, *NOT_FOR_CHECK, *unneeded} & {*result.stderr.split()} == {"numpy"}
 
 
+def test_a_suite_is_imported_without_the_other_suites_and_without_its_checkers() -> None:
+    """Each process of `conform` pays for these imports. With every suite and checker, they are over 600 modules."""
+    code = "import sys\nfrom upheld.claims.conformance import loading\n"
+    code += "loading.suite_named('linearizable-store')\nprint(*sys.modules)"
+    result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    loaded = [name for name in result.stdout.split() if name.startswith("upheld.")]
+    assert "upheld.claims.conformance.linearizable_store" in loaded
+    assert not {"upheld.claims.conformance.crdts", "upheld.checkers.inference"} & {*loaded}
+    assert len(loaded) <= 300
+
+
 @pytest.mark.parametrize("name", COMMANDS)
 def test_every_command_has_the_options_that_all_have(name: str, upheld: Callable[..., Any]) -> None:
     result = upheld(name, "--help")

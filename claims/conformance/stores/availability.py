@@ -10,22 +10,22 @@ import msgspec
 
 from ....checkers.assess import Linearizable
 from ....checkers.runs.deadline import ask_to_retry, is_cut_off
-from ....checkers.runs.notes import milliseconds
-from ....checkers.runs.recovery import Recovery, find_unserved
 from ....checkers.runs.timeline import FOREVER, Timeline
-from ....checkers.runs.unread import describe_unread, find_unread
 from ....checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Upheld, Verdict, conclude, is_vacuous
 from ....harness.campaigns.hints import Hint
-from ....harness.shrinking.edits import map_times
 from ....harness.simulator.run import Run
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
 from ....histories.session_names import client_of_session
 from ....histories.values import to_json
 from ....specs.objects.kv import KeyValue
-from ...cited_operations import anomaly_from_operations, asked_node
 from .operations import READS
 from .timing import recovery_ns, settings_of
+lazy from ....checkers.runs.notes import milliseconds
+lazy from ....checkers.runs.recovery import Recovery, find_unserved
+lazy from ....checkers.runs.unread import describe_unread, find_unread
+lazy from ....harness.shrinking.edits import map_times
+lazy from ...cited_operations import anomaly_from_operations, asked_node
 
 ATTEMPTS: Final = 3
 """The number of attempts that must all fail before a node counts as unavailable."""

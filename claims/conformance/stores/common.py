@@ -20,8 +20,8 @@ from ..implementation import Implementation
 from ..suite import SuiteClaim, system_of
 from .availability import IfKeysReadable, after_heal, lasting_fault, propose_more_time
 from .operations import LOCAL_READ, READS
-from .reads import check_durable_writes, check_valid_reads
-from .versions import OneValuePerVersion, VersionsFollowRealTime
+lazy from .reads import check_durable_writes, check_valid_reads
+lazy from .versions import OneValuePerVersion, VersionsFollowRealTime
 
 BUDGET: Final = Budget(faults=SUITE_FAULTS)
 MINORITY_BUDGET: Final = replace(BUDGET, permanent_crashes=True)

@@ -6,14 +6,14 @@ from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from ....checkers.grouping import group_by
 from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.verdict import Anomaly, Verdict, conclude
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
 from ....histories.values import to_json
-from ...cited_operations import anomaly_from_operations
 from .operations import LOCAL_READ, READS, Writes, acknowledged_at, call, successful, written_value
+lazy from ....checkers.grouping import group_by
+lazy from ...cited_operations import anomaly_from_operations
 
 
 def _result(read: Operation) -> str:

@@ -6,17 +6,17 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Final
 
-from ....checkers.grouping import group_by
 from ....checkers.runs.monitor import SafetyProperty
-from ....checkers.runs.notes import anomaly_from_notes, malformed_note, quote
 from ....checkers.verdict import Anomaly, Verdict, conclude
 from ....histories.event import Operation
 from ....histories.evidence import Evidence
 from ....histories.trace import Note
 from ....histories.values import Value, identity, same, to_json
-from ...cited_operations import anomaly_from_operations
 from .operations import Writes, call, successful
 from .timing import settings_of
+lazy from ....checkers.grouping import group_by
+lazy from ....checkers.runs.notes import anomaly_from_notes, malformed_note, quote
+lazy from ...cited_operations import anomaly_from_operations
 
 VERSION_HINT: Final = "Use numbers, strings or tuples of them as versions, with the same shape in all notes"
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 from ...modules import ProgramOrigin
-from ..go.build import forget_builds
 from .connection import Connection, Environment
 from .executable import find_executable
 from .goroutines import GoroutineConnection
+lazy from ..go.build import forget_builds
 
 _CONNECTIONS: Final[dict[tuple[ProgramOrigin, Environment], Connection]] = {}
 

@@ -23,20 +23,20 @@ from ...columnar.pages import Paged
 from ...errors import MalformedHistory, UsageError
 from ...event import NOTHING, Event, Missing
 from ...header import EMPTY_HEADER, Header
-from ...io.sources import Source
 from ...kept import RECORD_FIELD
 from ...values import DEPTH_HINT, Map, to_json
-from ..codec import PartialHistory
-from ..line_based.fields import FIELDS, abbreviate, add_fields, as_integer, decode, frozen_field
-from ..line_based.native_lines import NativeLines
-from ..line_based.reader import read_lines
 from ..line_based.writer import format_lines, optional_field, time_field, trailing_fields
-from ..parsing.timestamps import TIME_MAX
-from ..transactions import is_transaction_event
-from .fast_path import add_json_lines
 from .kept_header import decode_record
 from .notes import decode_note
-from .positions import index_is_position, with_position
+lazy from ...io.sources import Source
+lazy from ..codec import PartialHistory
+lazy from ..line_based.fields import FIELDS, abbreviate, add_fields, as_integer, decode, frozen_field
+lazy from ..line_based.native_lines import NativeLines
+lazy from ..line_based.reader import read_lines
+lazy from ..parsing.timestamps import TIME_MAX
+lazy from ..transactions import is_transaction_event
+lazy from .fast_path import add_json_lines
+lazy from .positions import index_is_position, with_position
 
 NAME = "jsonl"
 VERSION: Final = 1

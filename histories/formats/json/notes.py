@@ -10,7 +10,7 @@ from typing import Any
 from ...errors import MalformedHistory
 from ...trace import NO_FIELDS, Note
 from ...values import DEPTH_MAX, Map, freeze, to_json
-from ..parsing.timestamps import TIME_MAX
+lazy from ..parsing.timestamps import TIME_MAX
 
 
 def encode_note(note: Note) -> bytes:

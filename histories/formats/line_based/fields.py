@@ -13,9 +13,9 @@ from ...errors import MalformedHistory
 from ...event import MISSING, NOTHING, Kind, Process
 from ...io.encodings import ENCODING_HINT
 from ...values import Map, Value, freeze, normalize_numbers, to_json
-from ..codec import PartialHistory
 from ..parsing.key_value_pairs import TRANSACTION
 from ..parsing.timestamps import TimestampParser
+lazy from ..codec import PartialHistory
 
 FIELDS: Final = frozenset({"index", "process", "type", "f", "key", "value", "time", "session", "node", "error"})
 """The standard field names of an event in a file."""
