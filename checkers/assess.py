@@ -22,12 +22,13 @@ lazy import networkx as nx
 from ..histories.coverage import CoverageEntry
 from ..histories.errors import MalformedHistory, UsageError, input_error
 from ..histories.event import PHASES, Missing
+from ..histories.header import OPTIONAL_RESULTS
 from ..histories.history import History
 from ..histories.text import as_names
 from ..specs import objects
 from ..specs.model import Model
 from ..specs.objects.base import BuiltinModel
-from ..specs.objects.registry import model_named
+from ..specs.objects.registry import MODELS, model_named
 from ..usercode.time_limits import TimeUp, time_limit
 from .verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, undecided_on
 lazy from ..specs.consistency.lattice import Contradiction, family, frontier, weaker
@@ -43,6 +44,7 @@ lazy from .convergence.overwrites import find_lost_overwrite
 lazy from .coverage import WEAKER_READING, coverage_of, decide_operations
 lazy from .evidence import waive_evidence
 lazy from .inference import InferenceResult, infer
+lazy from .inference.optional_results import set_aside_optional_results
 lazy from .initial_state import (
     account_for_start,
     describe_start,
@@ -94,6 +96,7 @@ def assess(history: History, question: Question | None = None, /, **asked: Any) 
     question = question or Question(**asked)
     history = _with_initial_of(question.model, history)
     history = account_for_times(history, question.accept)
+    history = _without_optional_results(history, question.model or history.header.model)
     assessment = _assess_as_timed(history, question)
     return (
         _confirm_violations(assessment, history, question)
@@ -110,6 +113,17 @@ def _with_initial_of(model: Model[Any] | str | None, history: History) -> Histor
     if isinstance(model, (*REGISTERS, objects.Counter, objects.ElementSet)):
         return with_initial_value(history, initial)
     return history
+
+
+def _without_optional_results(history: History, model: Model[Any] | str | None) -> History:
+    """Set aside the results in a file of `exercise` or `live` that the run itself set aside."""
+    if history.header.extra.get(OPTIONAL_RESULTS) is not True:
+        return history
+    resolved = model_named(model) if isinstance(model, str) and model in MODELS else model
+    if isinstance(resolved, str | None):
+        return history
+    history, entries = set_aside_optional_results(history, resolved, {})
+    return history.replace(entries=entries)
 
 
 def _confirm_violations(assessment: Assessment, history: History, question: Question) -> Assessment:

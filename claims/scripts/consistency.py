@@ -12,9 +12,9 @@ from ...checkers.assess import assess
 from ...checkers.assessment import TWO_READINGS
 from ...checkers.coverage import add_entries
 from ...checkers.evidence import vacuity_reason
+from ...checkers.inference.optional_results import set_aside_optional_results
 from ...checkers.staleness.decision import MODEL_OF, UNITS
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
-from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.campaign.tactics import planner_of
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError

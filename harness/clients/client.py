@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from ...checkers.assessment import Question
+from ...checkers.inference.optional_results import set_aside_optional_results
 from ...checkers.isolation.durability import FINAL_SESSION
 from ...checkers.verdict import Refuted, Verdict, with_keyword_advice
 from ...histories.acceptance import CLIENT_GAPS, describe_unmatched, gaps_of
@@ -19,6 +20,7 @@ from ...histories.durations import parse_duration
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Missing
 from ...histories.files import read_history
+from ...histories.header import OPTIONAL_RESULTS
 from ...histories.history import Header
 from ...histories.open_operation import describe_exception, freeze_for_recording
 from ...histories.recorder import record
@@ -39,7 +41,6 @@ from .client_verdicts import (
     final_reads_entry,
     with_lease_note,
 )
-from .update_results import set_aside_optional_results
 
 
 def exercise(
@@ -113,7 +114,7 @@ def exercise(
         raise UsageError(f"{consistency} is a level for transactions; use the model list-append or rw-register")
     # Most levels allow stale reads, so only final reads that must be current reveal a dropped commit.
     final_session = clients if is_about_isolation(question) else None
-    extra = Map({} if final_session is None else {FINAL_SESSION: final_session})
+    extra = Map({OPTIONAL_RESULTS: True} | ({} if final_session is None else {FINAL_SESSION: final_session}))
     with TemporaryDirectory() as folder:
         file = path or Path(folder) / "history.jsonl"
         header = Header(model=model if isinstance(model, str) else None, seed=seed, initial=initial, extra=extra)

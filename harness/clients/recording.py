@@ -4,19 +4,49 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Final
 
+from ...checkers.inference.optional_results import is_interpreted
+from ...checkers.inference.results import is_plain_acknowledgement
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, Kind, Missing, Process
-from ...histories.open_operation import OpenOperation
+from ...histories.open_operation import OpenOperation, freeze_for_recording
 from ...histories.recorder import Recorder
-from ...histories.values import Value, freeze
+from ...histories.values import Value, freeze, to_json
 from ...specs.model import Call, Model
 from ...specs.workloads import Attempt, Client
 from ...specs.workloads.base import is_result_required
 from ...usercode.blame import format_exception, is_stop, user_location
 from ..randomness import SeededRng, stream
-from .update_results import OptionalResults
+
+RECORDED_LENGTH_MAX: Final = 1000
+"""The most characters of JSON in a result that is recorded although the model does not require it."""
+
+
+class OptionalResults:
+    """Converts the results that a model does not require, and counts those that cannot be recorded.
+
+    Attributes:
+        omitted: The number of results that are not in the history, by action.
+    """
+
+    def __init__(self, model: Model[Any]) -> None:
+        self._is_recorded = is_interpreted(model)
+        self.omitted: Counter[str] = Counter()
+
+    def to_value(self, action: str, result: Any) -> Value | Missing:
+        """Return the result as a value for the history, or MISSING if it is None or cannot be recorded."""
+        if result is None:
+            return MISSING
+        try:
+            value: Value = freeze_for_recording(result)
+            if self._is_recorded and len(to_json(value).encode()) <= RECORDED_LENGTH_MAX:
+                return value
+            is_omitted = not is_plain_acknowledgement(value)
+        except Exception:  # noqa: BLE001  # the result may be any object
+            is_omitted = True
+        self.omitted[action] += is_omitted
+        return MISSING
 
 
 class RecordingClient(Client):

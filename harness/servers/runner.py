@@ -18,7 +18,7 @@ from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, Missing
 from ...histories.files import read_history
-from ...histories.header import REQUIRED_CONSISTENCY
+from ...histories.header import OPTIONAL_RESULTS, REQUIRED_CONSISTENCY
 from ...histories.history import Header
 from ...histories.values import Map, Value, freeze
 from ...impl.node import SECOND
@@ -101,12 +101,12 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         write_plan_file(self.folder / "plan.json", write_plan(plan))
         record_as_own(self.folder / "plan.json")  # now, because the run may be killed
         self.has_finding = True
-        required = Map({REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1})
+        required = {REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1} if settings.consistency else {}
         header = Header(
             model=settings.model if settings.model in MODELS else None,
             seed=plan.seed,
             initial=initial,
-            extra=required if settings.consistency else Map({}),
+            extra=Map({OPTIONAL_RESULTS: True, **required}),
         )
         run = LiveRun(
             self.targets,

@@ -9,6 +9,7 @@ from typing import Any
 
 from ...checkers.assessment import Question, is_eventual
 from ...checkers.coverage import FINAL_READS
+from ...checkers.inference.optional_results import set_aside_optional_results
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, without_advice
 from ...histories.coverage import CoverageEntry, describe_omitted
@@ -36,7 +37,6 @@ from ..clients.client_verdicts import (
     format_seconds,
     with_lease_note,
 )
-from ..clients.update_results import set_aside_optional_results
 from ..transactions import is_about_isolation, with_levels
 from .data_flow import DataFlow
 from .evidence import fault_entries, node_entries

@@ -15,6 +15,7 @@ from typing import Any
 
 import msgspec
 
+from ...checkers.inference.optional_results import set_aside_optional_results
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UsageError
 from ...histories.history import History
@@ -26,7 +27,6 @@ from ...usercode.locations import locate_source, relative_word
 from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl, controlling
 from ..campaigns.store import Store
-from ..clients.update_results import set_aside_optional_results
 from ..commands.server import REFUSED
 from ..consent import CLUSTER_FILE
 from ..plan import read_plan

@@ -4,7 +4,7 @@ import threading
 
 import pytest
 
-from upheld import Refuted, Undecided, Upheld, exercise, read_history
+from upheld import Refuted, Undecided, Upheld, check_linearizability, exercise, read_history
 from upheld.specs.objects.kv import KeyValue
 
 
@@ -45,14 +45,27 @@ HARMLESS = {
     "count": lambda old, size: int(old is not None),
     "size": lambda old, size: size + 2,
 }
+CONSTANT_FLAGS = ("true", "false", "zero", "one")
 
 
 @pytest.mark.sampled
 @pytest.mark.parametrize("name", HARMLESS)
-def test_a_correct_store_is_upheld_whatever_its_writes_return(name):
-    verdict = run(store(HARMLESS[name], HARMLESS[name]))
+def test_a_correct_store_is_upheld_whatever_its_writes_return(name, tmp_path):
+    accept = ["delete.result"] if name in CONSTANT_FLAGS else []
+    verdict = run(store(HARMLESS[name], HARMLESS[name]), accept=accept, path=tmp_path / "run.jsonl")
     assert isinstance(verdict, Upheld), str(verdict)
     assert {"put.result", "delete.result"} <= {entry.name for entry in verdict.coverage}
+    assert isinstance(check_linearizability(read_history(tmp_path / "run.jsonl"), accept=accept), Upheld)
+
+
+@pytest.mark.parametrize("name", CONSTANT_FLAGS)
+def test_a_constant_flag_of_deletes_is_undecided_in_the_run_and_in_its_file(name, tmp_path):
+    path = tmp_path / "run.jsonl"
+    actions = ["get", "put", "delete"]
+    verdict = exercise(store(delete=HARMLESS[name]), "kv", actions=actions, clients=1, operations=60, seed=1, path=path)
+    assert isinstance(verdict, Undecided)
+    assert "accept=['delete.result']" in verdict.reason
+    assert "--accept delete.result" in check_linearizability(read_history(path)).reason
 
 
 @pytest.mark.slow

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from ....checkers.inference.optional_results import reports_changes
 from ....checkers.inference.view import OperationView
 from ....histories.event import Kind
 from ....histories.history import History
@@ -21,7 +22,6 @@ from ....specs.objects.reporting_kv import Replies, ReportingKeyValue
 from ....specs.objects.semaphore import Semaphore, UnboundedSemaphore
 from ....specs.workloads.base import is_result_required
 from ....specs.workloads.cells import SHARED_KEYS, UNSHARED_INTEGER_MIN, calls_for
-from ...clients.update_results import reports_changes
 from ..caller import Program
 from ..plan import ResultKind, ThreadOperation
 from ..recording import CallRecord, StressRun

@@ -1,7 +1,8 @@
 """The results of updates for which the model expects only an acknowledgement, in runs that upheld drives.
 
 A client function may return anything from a write. The results that say whether a delete or a set's update changed
-anything are checked. The others are set aside with a coverage entry, which is unchecked only if they show a refusal.
+anything are checked, and a constant flag is left to `constant_results`. The others are set aside with a coverage entry,
+which is unchecked only if they show a refusal. `assess` does the same for a file whose header has `OPTIONAL_RESULTS`.
 
 An old value is set aside too. These runs write small numbers, so after `put(1)` and `put(2)`, a delete that returns 1
 may report a stale value, a count or a revision. Only `stress` makes a separate run that tells them apart.
@@ -14,57 +15,30 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 import numpy as np
+from msgspec import structs
 
-from ...checkers.inference.decisions import Decision, ignored, unchecked
-from ...checkers.inference.deletes import reported_results
-from ...checkers.inference.grammar import NOT_FOUND, means_absent
-from ...checkers.inference.results import is_plain_acknowledgement, may_be_refusal
-from ...checkers.inference.view import NOTHING, Mask, OperationView
 from ...histories.coverage import CoverageEntry
-from ...histories.event import MISSING, Kind, Missing
+from ...histories.event import MISSING, Kind
+from ...histories.header import OPTIONAL_RESULTS
 from ...histories.history import History
-from ...histories.open_operation import freeze_for_recording
-from ...histories.values import Map, Value, to_json
+from ...histories.values import Map, Value
 from ...specs.model import Model, acknowledgements
 from ...specs.objects.element_set import ElementSet
 from ...specs.objects.kv import KeyValue
 from ...specs.objects.multiset import Multiset
 from ...specs.objects.registry import MODELS
 from ...specs.workloads.base import is_result_required
-
-RECORDED_LENGTH_MAX: Final = 1000
-"""The most characters of JSON in a result that is recorded although the model does not require it."""
+from .decisions import Decision, ignored, interpreted, unchecked
+from .deletes import reported_results
+from .grammar import NOT_FOUND, means_absent
+from .results import is_plain_acknowledgement, may_be_refusal
+from .view import NOTHING, Mask, OperationView
 
 _REMOVALS: Final = ("delete", "remove")
+_REPORTERS: Final = ("add", *_REMOVALS)
 
 
-class OptionalResults:
-    """Converts the results that a model does not require, and counts those that cannot be recorded.
-
-    Attributes:
-        omitted: The number of results that are not in the history, by action.
-    """
-
-    def __init__(self, model: Model[Any]) -> None:
-        self._is_recorded = _is_interpreted(model)
-        self.omitted: Counter[str] = Counter()
-
-    def to_value(self, action: str, result: Any) -> Value | Missing:
-        """Return the result as a value for the history, or MISSING if it is None or cannot be recorded."""
-        if result is None:
-            return MISSING
-        try:
-            value: Value = freeze_for_recording(result)
-            if self._is_recorded and len(to_json(value).encode()) <= RECORDED_LENGTH_MAX:
-                return value
-            is_omitted = not is_plain_acknowledgement(value)
-        except Exception:  # noqa: BLE001  # the result may be any object
-            is_omitted = True
-        self.omitted[action] += is_omitted
-        return MISSING
-
-
-def _is_interpreted(model: Model[Any]) -> bool:
+def is_interpreted(model: Model[Any]) -> bool:
     """Return whether inference interprets results for this model. Any other would compare `"OK"` with its own null."""
     return type(model) in MODELS.values() and not getattr(model, "takes_raw_history", False)
 
@@ -73,11 +47,16 @@ def set_aside_optional_results(
     history: History, model: Model[Any], omitted: Mapping[str, int]
 ) -> tuple[History, list[CoverageEntry]]:
     """Return the history without the optional results that cannot be checked, and the entries for them."""
-    view = OperationView(history)
+    extra = Map({name: each for name, each in history.header.extra.items() if name != OPTIONAL_RESULTS})
+    view = OperationView(history.replace(header=structs.replace(history.header, extra=extra)))
     for action in sorted(view.actions & acknowledgements(model).keys()):
         if is_result_required(model, action, True):
             continue
-        if _reports_presence(view, model, action):
+        if is_interpreted(model) and action in _REPORTERS and _returns_one_flag(view, action):
+            # Inference would take a constant false for a report at once, and refute a client that means nothing by it.
+            rows = view.has_action(action) & view.has_type(view.result, bool) & (False in view.distinct_results(action))
+            view.apply(interpreted("result", "treated as 0", ""), rows, result=view.column_of(rows, [0]))
+        elif _reports_presence(view, model, action):
             decision = _accepted("it seems to say whether a value was there before, which the model does not check")
             view.apply(decision, view.has_action(action) & view.is_ok, result=MISSING)
         elif not reports_changes(view, model, action):
@@ -145,6 +124,11 @@ def _marks_creation(view: OperationView, action: str, *, flag: bool, by_element:
 def _returns_flags(view: OperationView, action: str) -> bool:
     """Return whether the results are true and false, or 1 and 0."""
     return {*view.results(action)} in ({bool}, {int}) and {*view.distinct_results(action)} == {0, 1}
+
+
+def _returns_one_flag(view: OperationView, action: str) -> bool:
+    """Return whether the results are all true, all false, all 1 or all 0."""
+    return {*view.results(action)} in ({bool}, {int}) and view.distinct_results(action) in ([0], [1])
 
 
 def reports_changes(view: OperationView, model: Model[Any], action: str) -> bool:
