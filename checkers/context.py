@@ -96,8 +96,7 @@ def _find_context(history: History, displayed: History, is_refuted: Callable[[Hi
         return context
     core = {operation.invocation for operation in displayed.operations}
     shrunk = minimal_history(
-        _subhistory(history, displayed, context),
-        lambda part: core <= {operation.invocation for operation in part.operations} and is_refuted(part),
+        _subhistory(history, displayed, context), is_refuted, context=lambda _: displayed.operations
     )
     return [operation for operation in shrunk.operations if operation.invocation not in core]
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
-from itertools import pairwise
+from functools import partial
 from typing import TypeVar
 
 import numpy as np
@@ -17,7 +17,11 @@ P = TypeVar("P")
 
 
 def minimal_history(
-    history: History, fails: Callable[[History], bool], *, begin_with: Collection[Operation] | None = None
+    history: History,
+    fails: Callable[[History], bool],
+    *,
+    begin_with: Collection[Operation] | None = None,
+    context: Callable[[History], Iterable[Operation]] = lambda _: (),
 ) -> History:
     """Return a 1-minimal part of `history` for which `fails` is true.
 
@@ -30,23 +34,24 @@ def minimal_history(
         history: A history for which `fails` is true.
         fails: Whether a history shows the anomaly. It must be deterministic.
         begin_with: The operations of the anomaly. If they do not fail by themselves, start from the whole history.
+        context: Returns the operations of a history that must not be removed from it.
     """
     if begin_with is not None:
         excerpt = with_non_client_events(history, begin_with)
         history = excerpt if fails(excerpt) else history
-    operations, parts = history.operations, 2
-    while len(operations) > 1:
-        for begin, end in _bounds(len(operations), parts):
-            rest = operations[:begin] + operations[end:]
-            smaller = history.without(operations[begin:end])
-            if fails(smaller):
-                history, operations, parts = smaller, rest, max(2, parts - 1)
-                break
-        else:
-            if parts == len(operations):
-                break
-            parts = min(len(operations), 2 * parts)
-    return history
+    while True:
+        kept = {each.invocation for each in context(history)}
+        removable = [each for each in history.operations if each.invocation not in kept]
+        keep = partial(_keeping, history, removable)
+        needed = run_proposals(ddmin(removable, keep), lambda part: len(part.pairing) > 0 and fails(part))
+        if len(needed) == len(removable):
+            return history
+        history = keep(needed)  # this may have made other operations removable
+
+
+def _keeping(history: History, removable: Sequence[Operation], needed: Sequence[Operation]) -> History:
+    kept = {each.invocation for each in needed}
+    return history.without(each for each in removable if each.invocation not in kept)
 
 
 def without_chunks(rest: Sequence[T], size: int, accepts: Callable[[Sequence[T]], bool]) -> list[T]:
@@ -88,12 +93,6 @@ def run_proposals(proposals: Generator[P, bool, T], accepts: Callable[[P], bool]
     except StopIteration as end:
         remaining: T = end.value
         return remaining
-
-
-def _bounds(size: int, parts: int) -> Sequence[tuple[int, int]]:
-    """Return the start and end of `parts` chunks of about equal size."""
-    bounds = [size * number // parts for number in range(parts + 1)]
-    return [(begin, end) for begin, end in pairwise(bounds) if begin < end]
 
 
 def with_non_client_events(history: History, operations: Collection[Operation]) -> History:

@@ -93,7 +93,9 @@ def interpret_delete_results(view: OperationView, *, is_store: bool) -> Replies:
     others = rows & ~_has_result(view, rows, results) & (not _is_redis_delete(view))
     view.apply(checked("result", "it says whether the key existed"), rows & ~others)
     reason = "the other deletes return 0 or 1, and no other count is possible for one key"
-    decision = unchecked("result", reason, "if it deletes several keys, record a delete for each")
+    decision = unchecked(
+        "result", reason, "if it is a version, do not record it; if several keys are deleted, record a delete for each"
+    )
     view.apply(decision, others, result=view.column_of(others, [None]))
     return Replies(delete=results, is_partial=bool(others.any()))
 

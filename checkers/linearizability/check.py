@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from typing import Any, Literal
+from typing import Any
 
 from msgspec import structs
 
@@ -19,7 +19,6 @@ from ...specs.objects.registry import guess_model, model_named
 from ..advice import Advice
 from ..evidence import require_evidence
 from ..minimal import on_keys_of
-from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 from .observed import effects_of
@@ -33,24 +32,12 @@ class LinearizabilityCheck:
     Args:
         model: A model, or the name of a built-in model. If None, use the model that the history's header names, or else
             infer one from the actions and say so in a note.
-        steps_max, memory_max, engine, outside, is_summary: As in `Question`.
-        explains: Whether to build a counterexample for a refutation. This takes longer than finding the verdict.
+        options: The fields of `Options`.
     """
 
-    def __init__(
-        self,
-        model: Model[Any] | str | None = None,
-        *,
-        steps_max: int | None = None,
-        memory_max: int | None = None,
-        engine: Literal["native", "pure"] | None = None,
-        outside: Outside = "nothing",
-        explains: bool = True,
-        is_summary: bool = False,
-    ) -> None:
+    def __init__(self, model: Model[Any] | str | None = None, **options: Any) -> None:
         self.model: Model[Any] | None = model_named(model) if isinstance(model, str) else model
-        self.steps_max, self.engine, self.outside, self.explains = steps_max, engine, outside, explains
-        self.memory_max, self.is_summary = memory_max, is_summary
+        self.options = Options(**options)
 
     def check(self, history: History, /) -> Verdict:
         """Return the verdict of `decide`, under the rule for evidence. It is deterministic, on every platform.
@@ -80,22 +67,20 @@ class LinearizabilityCheck:
                 notes=history.remarks,
             )
         model, notes = self._model_for(history)
-        options = Options(self.steps_max, self.memory_max, self.engine, self.outside, self.explains, self.is_summary)
         checked = without_unknown_reads(history)
-        decide = partial(check_history, model=model, options=options, notes=(*history.remarks, *notes))
+        decide = partial(check_history, model=model, options=self.options, notes=(*history.remarks, *notes))
         verdict = confirm_session_order(checked, decide(checked), decide)
-        advice = () if self.is_summary else self._null_read_advice(history, model, verdict, options)
+        advice = () if self.options.is_summary else self._null_read_advice(history, model, verdict)
         notes = (*verdict.notes, *(each.text for each in advice))
         return replace(verdict, notes=notes, advice=(*verdict.advice, *advice))
 
-    def _null_read_advice(
-        self, history: History, model: Model[Any], verdict: Verdict, options: Options
-    ) -> tuple[Advice, ...]:
+    def _null_read_advice(self, history: History, model: Model[Any], verdict: Verdict) -> tuple[Advice, ...]:
         """Return a note if the opposite interpretation of null reads would change the verdict."""
         unknown = history.header.nil_read == "unknown"
-        if not self.explains or (not is_vacuous(verdict) and isinstance(verdict, Undecided if unknown else Upheld)):
+        options = self.options
+        if not options.explains or (not is_vacuous(verdict) and isinstance(verdict, Undecided if unknown else Upheld)):
             return ()
-        quick = options._replace(steps_max=quick_step_limit(history, self.steps_max), explains=False)
+        quick = options._replace(steps_max=quick_step_limit(history, options.steps_max), explains=False)
         decide = partial(check_history, model=model, options=quick, notes=())
         if isinstance(verdict, Refuted) and not unknown and type(model) in {Register, CasRegister, KeyValue}:
             part = on_keys_of(history, verdict.anomaly.operations)  # each key is an object, so one refutes the whole

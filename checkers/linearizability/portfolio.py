@@ -68,7 +68,7 @@ UNEXPLAINED: Final = Refuted(Anomaly("not-linearizable", ()), checker="lineariza
 
 
 class Options(NamedTuple):
-    """The settings of a check, as described in `LinearizabilityCheck`."""
+    """The settings of a check, as in `Question`. Without `explains`, a refutation has no counterexample."""
 
     steps_max: int | None = None
     memory_max: int | None = None

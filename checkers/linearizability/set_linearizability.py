@@ -34,7 +34,7 @@ def check_set_linearizability(checker: LinearizabilityCheck, history: History) -
     plain_verdict = checker.decide(history)
     if isinstance(plain_verdict, Upheld) or is_vacuous(plain_verdict) or not history.header.has_real_time:
         return plain_verdict
-    if checker.outside != "nothing" or not history.keeps_own_order:
+    if checker.options.outside != "nothing" or not history.keeps_own_order:
         return undecided_on(
             history, "not applicable: set-linearizability needs a complete history with little clock skew"
         )
@@ -46,11 +46,13 @@ def check_set_linearizability(checker: LinearizabilityCheck, history: History) -
         "operations": len(by_invocation) - case.failed,
     }
     for subhistory in case.subhistories:
-        order, stuck, steps = search_classes(subhistory, case.signatures, step_limit(subhistory, checker.steps_max))
+        order, stuck, steps = search_classes(
+            subhistory, case.signatures, step_limit(subhistory, checker.options.steps_max)
+        )
         operations = [by_invocation[index] for index in subhistory.invocation.tolist()]
         if stuck is None:
             witness.append(tuple(tuple(operations[each] for each in members) for members in order))
-        elif steps >= step_limit(subhistory, checker.steps_max):
+        elif steps >= step_limit(subhistory, checker.options.steps_max):
             return undecided_on(history, f"the steps ran out at {operations[stuck]}").advising(RAISE_STEPS)
         else:
             before = [each for each in operations if not operations[stuck].precedes(each)]

@@ -75,7 +75,7 @@ def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
     budgets = []
 
     def give_up(self, history):
-        budgets.append(self.steps_max)
+        budgets.append(self.options.steps_max)
         return Undecided("the steps ran out")
 
     monkeypatch.setattr(LinearizabilityCheck, "decide", give_up)
@@ -87,7 +87,7 @@ def test_what_needs_no_search_is_asked_before_a_long_search_begins(monkeypatch):
 
 def test_a_time_limit_keeps_what_was_found_before_it(monkeypatch):
     def search(self, history):
-        while self.steps_max is None:
+        while self.options.steps_max is None:
             pass
         return Undecided("the steps ran out")
 

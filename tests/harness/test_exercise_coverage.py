@@ -200,7 +200,8 @@ def test_subsets_of_actions_run(name: str) -> None:
     actions = sorted(MODELS[name].actions)
     for subset in (*combinations(actions, 1), *islice(combinations(actions, 2), 10)):
         store = Store(model_named(name, initial=initial))
-        if subset not in {("release",), ("dequeue",)}:
+        has_prerequisites = all(MODELS[name].prerequisites.get(each, each) in subset for each in subset)
+        if has_prerequisites and subset not in {("release",), ("dequeue",)}:
             verdict = exercise(store, name, actions=subset, initial=initial, operations=6)
             assert not isinstance(verdict, Refuted), (subset, verdict)
             assert verdict.coverage.operations.keys() <= set(subset)
