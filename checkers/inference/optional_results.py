@@ -1,7 +1,7 @@
 """The results of updates for which the model expects only an acknowledgement, in runs that upheld drives.
 
 A client function may return anything from a write. The results that say whether a delete or a set's update changed
-anything are checked, and a constant flag is left to `constant_results`. The others are set aside with a coverage entry,
+anything are checked, and a constant false, 0 or 1 is left to `constant_results`. The others are set aside with a coverage entry,
 which is unchecked only if they show a refusal. `assess` does the same for a file whose header has `OPTIONAL_RESULTS`.
 
 An old value is set aside too. These runs write small numbers, so after `put(1)` and `put(2)`, a delete that returns 1
@@ -54,7 +54,7 @@ def set_aside_optional_results(
             continue
         if is_interpreted(model) and action in _REPORTERS and _returns_one_flag(view, action):
             # Inference would take a constant false for a report at once, and refute a client that means nothing by it.
-            rows = view.has_action(action) & view.has_type(view.result, bool) & (False in view.distinct_results(action))
+            rows = view.has_action(action) & view.has_type(view.result, bool)
             view.apply(interpreted("result", "treated as 0", ""), rows, result=view.column_of(rows, [0]))
         elif _reports_presence(view, model, action):
             decision = _accepted("it seems to say whether a value was there before, which the model does not check")
@@ -127,8 +127,9 @@ def _returns_flags(view: OperationView, action: str) -> bool:
 
 
 def _returns_one_flag(view: OperationView, action: str) -> bool:
-    """Return whether the results are all true, all false, all 1 or all 0."""
-    return {*view.results(action)} in ({bool}, {int}) and view.distinct_results(action) in ([0], [1])
+    """Return whether the results are all false, all 0 or all 1. For these clients, true is an acknowledgement."""
+    types, results = {*view.results(action)}, view.distinct_results(action)
+    return (types, results) in (({bool}, [False]), ({int}, [0]), ({int}, [1]))
 
 
 def reports_changes(view: OperationView, model: Model[Any], action: str) -> bool:

@@ -45,7 +45,7 @@ HARMLESS = {
     "count": lambda old, size: int(old is not None),
     "size": lambda old, size: size + 2,
 }
-CONSTANT_FLAGS = ("true", "false", "zero", "one")
+CONSTANT_FLAGS = ("false", "zero", "one")
 
 
 @pytest.mark.sampled
