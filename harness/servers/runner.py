@@ -101,12 +101,12 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         write_plan_file(self.folder / "plan.json", write_plan(plan))
         record_as_own(self.folder / "plan.json")  # now, because the run may be killed
         self.has_finding = True
-        required = {REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1} if settings.consistency else {}
+        required = Map({REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1})
         header = Header(
             model=settings.model if settings.model in MODELS else None,
             seed=plan.seed,
             initial=initial,
-            extra=Map({OPTIONAL_RESULTS: True, **required}),
+            extra=Map({OPTIONAL_RESULTS: True, **(required if settings.consistency else {})}),
         )
         run = LiveRun(
             self.targets,

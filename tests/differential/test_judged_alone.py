@@ -157,6 +157,10 @@ def proves_itself(history: History, **asked: Any) -> bool:
         again = assess(alone, **asked).verdict
         shown = f"{render(history)}\n{anomaly}\n{render(alone)}\n{again}"
         assert isinstance(again, Refuted), shown
+        if alone is story and anomaly.beside and again.anomaly.kind != anomaly.kind:
+            # The writes that are only shown as the origin of other values may add a second anomaly.
+            again = assess(story.without(anomaly.beside), **asked).verdict
+            assert isinstance(again, Refuted), shown
         is_implied = verdict.method.startswith("implication")  # a stale read is not linearizable, either
         assert is_implied or again.anomaly.kind == anomaly.kind, shown
     return True
