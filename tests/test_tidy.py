@@ -62,3 +62,11 @@ def test_what_runs_in_the_world_never_iterates_over_a_set_which_has_no_order() -
 
 def test_a_system_under_test_has_no_clock_dice_socket_or_thread() -> None:
     assert {path: names for path in SYSTEMS if (names := reaches_outside(path))} == {}
+
+
+def test_a_campaign_does_not_know_what_it_tests() -> None:
+    """What differs for a service belongs in its `Tactics`."""
+    harness = CHECKOUT / "harness"
+    paths = [*(harness / "campaigns").rglob("*.py"), *(harness / "styles").rglob("*.py"), harness / "swarm.py"]
+    sources = {path: path.read_text(encoding="utf-8") for path in paths}
+    assert [path for path, source in sources.items() if "is_service" in source or "`eventually`" in source] == []

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld import read_history
+from upheld import generate_plan, read_history
 from upheld.checkers.verdict import Refuted, verdict_name
 from upheld.claims.built_in import select_claims
 from upheld.claims.conformance.catalog import all_suites
@@ -16,7 +16,6 @@ from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.kept_runs import CheckedClaim, encode_checked_run
 from upheld.harness.campaigns.options import Options
 from upheld.harness.services.machines.host import close_servers
-from upheld.harness.swarm import generate_plan
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCUMENTED = ROOT / "tests" / "stored" / "programs" / "documented"

@@ -1,6 +1,7 @@
 """Plan styles on a service."""
 
 import pickle
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -12,13 +13,15 @@ from upheld.claims.groups import run_groups
 from upheld.claims.registry import load, open_registry
 from upheld.harness.campaigns.failures import shrink_failure
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.tactics import tactics_of
 from upheld.harness.plan import parse_plan, write_plan
 from upheld.harness.services.plans.faults import SUPPORTED
 from upheld.harness.services.plans.probing import Probe
 from upheld.harness.services.plans.rotation import ROTATION
+from upheld.harness.simulator.run import Simulator
 from upheld.harness.styles import STYLES
 from upheld.harness.styles.calibration import known_calibrations
-from upheld.harness.swarm import kinds_within
+from upheld.harness.swarm import PlanRequest, kinds_within
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 
@@ -77,3 +80,19 @@ def test_a_worker_draws_the_same_plan_without_measuring_again(origin, monkeypatc
     known_calibrations(group.system).clear()
     with pytest.raises(pytest.fail.Exception):
         group.plans.draw(0)
+
+
+def test_drawing_a_plan_runs_nothing(monkeypatch):
+    system = load(f"{FILE.parent / 'mailer.py'}:VOLATILE").system
+    request = PlanRequest(system=system, workload="service", profile="crash,partition,duplication", seed=0, style=None)
+    requests = [replace(request, seed=seed) for seed in range(len(ROTATION))]
+    requests += [replace(request, trial_run=0), replace(request, style="rounds")]
+    tactics = tactics_of(request.implementation)
+    measurements = [tactics.measure(each) for each in requests]
+
+    known_calibrations(system).clear()  # so that drawing could not rely on the results of earlier probes
+    monkeypatch.setattr(Simulator, "run", lambda *_: pytest.fail("the simulator was entered"))
+    plans = [tactics.draw(each, measured) for each, measured in zip(requests, measurements, strict=True)]
+    assert {plan.style for plan in plans} == {*ROTATION, "steps", "rounds"}
+    with pytest.raises(pytest.fail.Exception, match="the simulator was entered"):
+        tactics.measure(replace(request, nodes=2))

@@ -1,7 +1,8 @@
 """A server that accepts a letter and posts it a little later, and properties of it.
 
 `python mailer.py PORT` keeps the letters in memory, and with `spool` in files. With `twice` it posts each again after a
-restart. With `late` it posts them 45 s after a restart, and with `mixed` it then drops all but one.
+restart. With `late` it posts them 45 s after a restart, with `mixed` it then drops all but one, and with `copies` it
+posts two copies of that one.
 `python mailer.py PORT tick` only prints ticks, and with `once` it stops that after its first restart.
 """
 
@@ -9,6 +10,7 @@ restart. With `late` it posts them 45 s after a restart, and with `mixed` it the
 
 import asyncio
 import json
+import os
 import socket
 import sys
 import threading
@@ -51,6 +53,8 @@ async def main():
     letters = sorted(Path().glob("*.letter"))
     if "mixed" in sys.argv:
         letters = letters[:1]
+    if "copies" in sys.argv:
+        letters *= 2
     delay = 45 if "late" in sys.argv else 0.3
     TASKS.update(asyncio.create_task(post(each.stem, delay)) for each in letters)
     await (await asyncio.start_server(serve, "0.0.0.0", int(sys.argv[1]))).serve_forever()
@@ -73,6 +77,15 @@ def send(server, *request):
 
 def ask(call, server):
     return send(server, call.action, call.key, call.argument)
+
+
+def ask_with_token(call, server):
+    return send(server, call.action, os.environ["MAIL_TOKEN"], call.argument)
+
+
+def is_posted_with_token(run):
+    letters = [call.argument for call in run.calls if call.ok]
+    assert all(run.printed(f"posted {each}") for each in letters), f"a letter of {os.environ['MAIL_TOKEN']} is lost"
 
 
 def is_posted(run):
@@ -329,6 +342,8 @@ LATE = describe("spool late", eventually=is_posted)
 LATE_PAIR = describe("spool late", eventually=has_posted_two)
 LATE_AND_UNSYNCED = describe("spool late", eventually=is_posted, faults=DEFAULT_FAULTS)
 LATE_OR_LOST = describe("spool late mixed", eventually=is_posted)
+COPIED_OR_LOST = describe("spool late mixed copies", eventually=is_posted, always=is_posted_once)
+WITH_TOKEN = describe("", ask_with_token, eventually=is_posted_with_token)
 LATER_THAN_STATED = describe("spool late", eventually=is_posted, settings={"recovery_bound_ns": 20 * 10**9})
 EXECUTABLE = describe(as_executable=True, eventually=is_posted)
 TWICE = describe("spool twice", eventually=is_posted, always=is_posted_once)
