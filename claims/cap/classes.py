@@ -16,6 +16,7 @@ from ...histories.history import History
 from ...specs.model import Model
 from ..claim import Claim, Examination
 lazy from ...checkers.runs.notes import milliseconds
+lazy from ...harness.campaigns.tactics import measure_and_draw
 lazy from ..availability import CapResult, cap
 
 CLAIM_PREFIX: Final = "cap.experiment."
@@ -85,7 +86,9 @@ class CapExperiment:
         verdicts: dict[str, list[Verdict]] = {"consistency": [], "availability": []}
         undecided_reason = ""
         plans = [
-            experiment_plan(self.system, variant=variant, mutants=mutants, seed=seed, settings=self.settings)
+            experiment_plan(
+                self.system, variant=variant, mutants=mutants, seed=seed, settings=self.settings, draw=measure_and_draw
+            )
             for seed in range(PARTITIONS)
         ]
         for seed, plan in enumerate(plans):
