@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import pickle
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -89,7 +90,8 @@ def test_a_worker_process_reports_a_seed_without_a_plan_as_lost(calibrating: Cal
     monkeypatch.setattr("gc.freeze", lambda: None)
     calibrating(lambda: os._exit(0))
     group = calibrated_group()
-    assert SeedRunner().run(pickle.dumps(group.plans.draw), 2).lost.startswith("seed 2 has no plan")
+    work = partial(group.result, group.claims)
+    assert SeedRunner().run(pickle.dumps(work), 2).lost.startswith("seed 2 has no plan")
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -130,7 +131,7 @@ def test_a_worker_with_another_executable_is_refused(programs, tmp_path):
     group = RunGroup(
         system=system, properties=(), origin=origin, variant="reference", workload="service", profile="calm"
     )
-    job, session = pack(Job("plan", group.plans.draw, [0]), Session(MEMORY_MAX, 60))
+    job, session = pack(Job("run", partial(group.result, ()), [0]), Session(MEMORY_MAX, 60))
     append_byte(tmp_path / "store")
     host = Host()
     try:
