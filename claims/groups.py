@@ -90,6 +90,8 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
 
 
 def _validate_service_run(group: RunGroup, run: Run, *, accepts_localhost: bool) -> None:
+    if not run.is_service:  # the checks below import the machines of services
+        return
     if not accepts_localhost:
         require_declared_addresses(group, run)
     require_working_queries(group, run)

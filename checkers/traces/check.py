@@ -11,6 +11,7 @@ from ...histories.errors import UsageError
 from ...histories.io.limits import DEFAULT_LIMITS, Limits
 from ...usercode.time_limits import TimeUp, time_limit
 from ..coverage import add_entries
+from ..refinement_counts import CHECKER
 from ..verdict import Undecided, Upheld, Verdict
 from .clocks import clock_in_field
 from .interleaving import InterleavingResult
@@ -22,7 +23,7 @@ from .patterns import compile_pattern
 from .progress import Progress
 from .runs import Settings, check_logs, validate_run
 from .validator import Validator
-from .verdicts import CHECKER, run_verdict, tally_of, with_mutations, with_tally
+from .verdicts import run_verdict, tally_of, with_mutations, with_tally
 
 LOCATING_TIME_MAX_S: Final = 1.0
 """The time after a timeout that is spent on finding the exact line of the last event."""

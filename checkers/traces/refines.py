@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import Any, Final
@@ -17,7 +17,7 @@ from .note_events import HEADER, note_event, note_lines
 from .validate import validate
 lazy from .runs import Settings, check_logs
 lazy from .validator import Validator
-lazy from .verdicts import CHECKER, run_verdict, tally_of, with_tally
+lazy from .verdicts import run_verdict, tally_of, with_tally
 
 __all__ = ["Refines"]
 
@@ -140,16 +140,3 @@ def mappings_of(checker: RunChecker) -> list[TraceMapping]:
     if isinstance(checker, AllOf):
         return [mapping for each in checker.checkers for mapping in mappings_of(each)]
     return [checker.mapping] if isinstance(checker, Refines) else []
-
-
-def fields_compared(verdict: Verdict) -> dict[str, int]:
-    """Return how often each field that the mapping expected was compared, if `verdict` is that of a `Refines` checker."""
-    entries = (each for each in verdict.coverage if each.kind == "field") if verdict.checker == CHECKER else ()
-    return dict(sorted((each.name, each.count if each.treatment == "checked" else 0) for each in entries))
-
-
-def steps_taken(verdict: Verdict) -> dict[str, int]:
-    """Return how often each action was taken, if `verdict` is that of a `Refines` checker or contains one."""
-    evidence = verdict.evidence if verdict.checker == CHECKER else verdict.evidence.get(CHECKER)
-    steps = evidence.get("steps") if isinstance(evidence, Mapping) else None
-    return dict(sorted(steps.items())) if isinstance(steps, Mapping) else {}

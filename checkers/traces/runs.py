@@ -9,6 +9,7 @@ from typing import Any
 
 from ...histories.coverage import CoverageEntry
 from ..coverage import add_entries
+from ..refinement_counts import CHECKER
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from .accounting import Tally
 from .clocks import GetClock
@@ -19,7 +20,7 @@ from .mapping import TraceMapping, get_run_of, get_vector_clock, open_logs
 from .progress import Progress
 from .validate import validate
 from .validator import Validator
-from .verdicts import CHECKER, run_verdict, tally_of, with_tally
+from .verdicts import run_verdict, tally_of, with_tally
 
 
 @dataclass(frozen=True, kw_only=True)

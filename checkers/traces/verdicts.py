@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from ...specs.protocols.values import format_value
 from ..coverage import add_entries
+from ..refinement_counts import CHECKER
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
 from .errors import located_error
 from .lines import Place, format_event
@@ -26,7 +27,6 @@ __all__ = [
     "with_tally",
 ]  # fmt: skip
 
-CHECKER: Final = "behaviour"
 
 REJECTED: Final = "no-behaviour"
 NO_STEP: Final = "the mapping has no step for this event; if the line is no step of the protocol, yield []"

@@ -8,14 +8,14 @@ from typing import Any, Final
 
 from ...harness.campaigns.notes import NeededNotes
 from ...harness.faults.service_partitions import SERVICE_PARTITION
-from ...harness.programs.bridge.connection import Connection
-from ...harness.services.description.definition import Service
 from ...harness.system import Budget, ClientFactory, System, Variant, Workload
 from ...histories.errors import UsageError, no_such
 from ...impl.conformance.log.core import LogCore
 from ...impl.sequential import SequentialNode
 from ..claim import Claim
 from .implementation import Implementation
+lazy from ...harness.programs.bridge.connection import Connection
+lazy from ...harness.services.description.definition import Service
 
 TIERS: Final = ("black-box", "white-box")
 

@@ -11,7 +11,6 @@ from typing import Final, NoReturn, TypeAlias
 import numpy as np
 from msgspec.structs import replace
 
-from ...checkers.runs.notes import milliseconds
 from ...checkers.step_limits import check_with_recheck
 from ...checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Verdict
 from ...histories.errors import UpheldError, UsageError, occasion_of
@@ -21,6 +20,7 @@ from ...histories.trace import FACTS, LIFECYCLE, SIMULATOR_KINDS, Note, Trace
 from ...histories.values import to_json
 from ...usercode.blame import add_context, as_usage_error, format_exception, is_stop, locate
 from .properties import Property
+lazy from ...checkers.runs.notes import milliseconds
 
 Reader: TypeAlias = Callable[[Evidence], object]
 

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 
 import msgspec
 
-from ...checkers.traces.reached import Arrival
 from ...histories.trace import LIFECYCLE
 from ..faults.aiming import Moment
 from ..plan import Fault
 from ..simulator.run import Run
+lazy from ...checkers.traces.reached import Arrival
 
 
 class StepTaken(msgspec.Struct, frozen=True):

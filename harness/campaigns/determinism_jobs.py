@@ -19,9 +19,9 @@ from typing import Final
 from ...checkers.grouping import group_by
 from ..system import AS_STATED
 from . import hash_seeds
-from .campaign import Campaign
 from .jobs import Jobs
 from .run_group import RunGroup
+lazy from .campaign import Campaign
 
 GROUPS_PER_CHECK: Final = 24
 """Number of groups per determinism check. Each check starts a process, which costs more than one group's runs."""

@@ -29,8 +29,8 @@ from ...impl.node import MS, SECOND
 from ...platforms import shell
 from ..plan import Delay, Expectation, Fault, Link, Phases, Plan
 from ..randomness import SeededRng, stream
-from ..shrinking.edits import map_times, with_operations
 from ..world import PLAN_FILE, ReplayOptions
+lazy from ..shrinking.edits import map_times, with_operations
 
 T = TypeVar("T")
 P = TypeVar("P", bound=Plan)

@@ -18,9 +18,9 @@ from typing import Final
 from ...histories.text import escape
 from ..modules import ProgramOrigin, program_of, split_origin
 from ..plan import Program
-from ..programs.go.build import read_go_variables
 from ..programs.go.package import GoPackage, find_package
 from .source import describe_executables, user_sources
+lazy from ..programs.go.build import read_go_variables
 
 GO_VARIABLES: Final = ("GOVERSION", "GOARCH", "GOAMD64", "GOEXPERIMENT")
 

@@ -14,11 +14,11 @@ import msgspec
 
 from ...checkers.verdict import Refuted
 from ...histories.node_error import NodeError
-from ..shrinking.failure import anomaly_time_ns
 from ..simulator.run import Run, run_plan
-from ..steps.selection import is_liveness
 from ..system import System
 from .properties import Property
+lazy from ..shrinking.failure import anomaly_time_ns
+lazy from ..steps.selection import is_liveness
 
 EXCEPTION_KINDS: Final = frozenset({"exception", "assertion", "invariant"})
 """The kinds of anomaly that report an entry of `Evidence.raised`."""

@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from upheld.checkers.traces.refines import mappings_of, steps_taken
+from upheld.checkers.refinement_counts import steps_taken
+from upheld.checkers.traces.refines import mappings_of
 from upheld.checkers.verdict import Verdict, is_vacuous, verdict_name
 from upheld.claims.claim import Claim, Trials
 from upheld.claims.groups import CORPUS, run_groups

@@ -7,8 +7,6 @@ A sample is due when a program that allocates at full speed could have reached t
 about one a second.
 """
 
-# ruff: noqa: PLC0415  # psutil is slow to import
-
 from __future__ import annotations
 
 import os
@@ -17,6 +15,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 from time import monotonic, thread_time
 from typing import Final
+
+lazy import psutil
 
 from ....platforms.process_groups import list_descendants
 from .contract import add_line
@@ -84,8 +84,6 @@ class MemoryMeter:
 
 def _sum_memory(pids: Sequence[int], *, divides_shared: bool = False) -> int:
     """Return the bytes that the processes have committed (Windows) or have resident (elsewhere)."""
-    import psutil
-
     total = 0
     for pid in pids:
         with suppress(psutil.Error):

@@ -1,9 +1,6 @@
-"""Starting, limiting and ending a worker process: the parts that differ between Windows and other systems.
+"""Starting, limiting and ending a worker process: the parts that differ between Windows and other systems."""
 
-psutil is imported where it is needed: most workers, and the commands that start none, do without it.
-"""
-
-# ruff: noqa: PLC0415
+# ruff: noqa: PLC0415  # modules that only some platforms have
 
 from __future__ import annotations
 
@@ -19,6 +16,8 @@ from pathlib import Path
 from threading import Lock, Thread
 from time import sleep
 from typing import Any, Final
+
+lazy import psutil
 
 from ....platforms import process_groups
 
@@ -131,8 +130,6 @@ def _read_own_size(name: bytes) -> int:
 
 def kill_tree(process: WorkerProcess) -> None:
     """Kill a process from `start_process` and its descendants, and wait for them."""
-    import psutil
-
     if sys.platform != "win32":
         process_groups.signal_group(process, signal.SIGSTOP)  # so that the list of descendants stays complete
     descendants = []
