@@ -83,7 +83,7 @@ class Options:
         control: The time limit, and the receiver of announcements. The caller enters it, and reports the results inside
             it. With None, an interrupt or an unwritable store raises an exception in place of the results.
         progress: Called periodically with a progress report.
-        show_preview: Called with a shrunk failure of slow runs before it is confirmed, or None.
+        show_preview: Called with a shrunk failure of slow runs before it is confirmed, and with None to withdraw it.
         keeps_going: Whether to keep checking a claim after its first failure.
         results: With `keeps_going`, the journal file for the result of each seed. An existing one is resumed.
         shrinks: With `keeps_going`, whether to save and shrink the distinct failures.
@@ -118,7 +118,7 @@ class Options:
     histories: HistorySink | None = None
     control: RunControl | None = None
     progress: Report = lambda _: None
-    show_preview: Callable[[Preview], None] | None = None
+    show_preview: Callable[[Preview | None], None] | None = None
     keeps_going: bool = False
     results: Path | None = None
     shrinks: bool = True

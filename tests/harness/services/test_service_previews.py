@@ -68,7 +68,7 @@ def test_a_terminal_gets_the_events_once(tmp_path):
     os.close(ours)
     screen = b"".join(chunks).decode()
     assert (process.returncode, screen.count(EVENT)) == (1, 1), screen
-    assert screen.index(MARK) < screen.index(EVENT) < screen.index("as above, and now confirmed")
+    assert screen.index(MARK) < screen.index(EVENT) < screen.index("events: as above")
 
 
 @pytest.mark.parametrize("option", ["--quiet", "--json"])
@@ -80,10 +80,10 @@ def test_output_for_programs_has_no_preview(upheld, option):
 
 
 def test_a_preview_masks_secrets(upheld, monkeypatch):
-    secret = "q7Zx-41vK-m2Pw"
+    secret = "q7Zx-41vK-m2Pw" * 12  # so long that the account cuts it
     monkeypatch.setenv("MAIL_TOKEN", secret)
     result = upheld("run", f"{FILE}:WITH_TOKEN", "--runs", "1", *INLINE)
     preview = result.err.partition(MARK)[2]
     assert "a letter of ***" in preview
     assert '["call", "***' in preview
-    assert secret not in result.out + result.err
+    assert secret[:14] not in result.out + result.err

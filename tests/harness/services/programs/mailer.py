@@ -98,6 +98,12 @@ def has_posted_two(run):
     assert len(run.printed("posted")) >= 2
 
 
+def is_posted_with_another(run):
+    for call in run.calls:
+        if call.ok:
+            assert run.printed(f"posted {call.argument}") and len(run.calls) >= 2  # noqa: PT018  # one condition
+
+
 def is_posted_once(run):
     for call in run.calls:
         assert len(run.printed(f"posted {call.argument}")) <= 1
@@ -340,6 +346,7 @@ def describe(arguments="spool", client=ask, **options):
 VOLATILE = describe("", eventually=is_posted)
 LATE = describe("spool late", eventually=is_posted)
 LATE_PAIR = describe("spool late", eventually=has_posted_two)
+LATE_WITH_ANOTHER = describe("spool late", eventually=is_posted_with_another)
 LATE_AND_UNSYNCED = describe("spool late", eventually=is_posted, faults=DEFAULT_FAULTS)
 LATE_OR_LOST = describe("spool late mixed", eventually=is_posted)
 COPIED_OR_LOST = describe("spool late mixed copies", eventually=is_posted, always=is_posted_once)
