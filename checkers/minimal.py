@@ -39,11 +39,14 @@ def minimal_history(
     if begin_with is not None:
         excerpt = with_non_client_events(history, begin_with)
         history = excerpt if fails(excerpt) else history
+    kept: set[int] | None = None
     while True:
-        kept = {each.invocation for each in context(history)}
+        kept_before, kept = kept, {each.invocation for each in context(history)}
         removable = [each for each in history.operations if each.invocation not in kept]
         keep = partial(_keeping, history, removable)
-        needed = run_proposals(ddmin(removable, keep), lambda part: len(part.pairing) > 0 and fails(part))
+        # `fails` need not be monotonic, so single operations are tried again even if the context is the same.
+        proposals = _without_each_chunk(tuple(removable), 1, keep) if kept == kept_before else ddmin(removable, keep)
+        needed = run_proposals(proposals, lambda part: len(part.pairing) > 0 and fails(part))
         if len(needed) == len(removable):
             return history
         history = keep(needed)  # this may have made other operations removable

@@ -61,3 +61,14 @@ def test_faults_stay_where_they_are() -> None:
     history = parse("nemesis info crash n1\n0 invoke write 1\n0 ok write\n1 invoke write 2\n1 ok write\n")
     left = minimal_history(history, needs(2))
     assert [event.process for event in left] == ["nemesis", 1, 1]
+
+
+def test_only_single_operations_are_tried_again_if_the_context_stays() -> None:
+    asked: list[set[object]] = []
+
+    def fails(history: History) -> bool:
+        asked.append(written(history))
+        return needs(2, 3, 4, 5)(history)
+
+    assert written(minimal_history(EIGHT, fails, begin_with=EIGHT.operations[2:7])) == {2, 3, 4, 5}
+    assert {2, 3} not in asked
