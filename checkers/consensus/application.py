@@ -24,12 +24,12 @@ class StateMachineSafety(RaftProperty):
     a term, the command None may stand for a skipped duplicate, so it matches any command.
 
     A term of None, which the log interface notes, matches any term. That interface notes the command of a duplicate, so
-    the command None is then a no-op, unless the node repeats an index.
+    the command None is then a no-op, unless the node's state machine already has that index.
     """
 
     name = "state-machine-safety"
     required_notes = ("applied",)
-    observed_notes = frozenset({"applied", "log_store_loaded"})
+    observed_notes = frozenset({"applied", "log_store_loaded", *LIFECYCLE})
 
     def _begin(self) -> None:
         self._reached: dict[str, int] = {}
@@ -39,11 +39,12 @@ class StateMachineSafety(RaftProperty):
     def observe(self, note: Note, /) -> Anomaly | None:
         if note.kind not in self.observed_notes:
             return None
+        if note.kind != "applied":  # the state machine is replaced
+            self._reached[note.node] = 0 if note.kind in LIFECYCLE else number(note, "index")
+            return None
         index = number(note, "index")
         reached = self._reached.get(note.node, 0)
         self._reached[note.node] = max(index, reached)
-        if note.kind != "applied":
-            return None
         if note.facts[1] is not None:
             first = self._first_with_term.setdefault(index, note)
             if first.facts[1] != note.facts[1]:
