@@ -9,11 +9,12 @@ and is limited to `SEARCH_STEPS_MAX` steps for each counter. Reads that are not 
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, insort
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import accumulate
+from math import inf
 from typing import Final, NamedTuple
 
 from msgspec import structs
@@ -38,6 +39,9 @@ SEARCH_STEPS_MAX: Final = 100_000
 
 CHOICES_MIN: Final = 16
 """The number of choices that are tried however long the history is."""
+
+MISSED_MAX: Final = 10
+"""If there are too many sums, a read is still explained if it misses only some of this many latest additions."""
 
 
 class _Loss(NamedTuple):
@@ -98,20 +102,32 @@ class CounterReads:
         """Return the sum of the additions that a read has counted."""
         return read.result - self._start if isinstance(read.result, int) else 0
 
-    def _sums(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> Iterator[tuple[Operation, SubsetSums]]:
-        """Yield each read with the sums that it may count. Reads are in completion order, updates in invocation order."""
+    def _sums(
+        self, reads: Sequence[Operation], updates: Sequence[Operation]
+    ) -> Iterator[tuple[Operation, SubsetSums, bool | None]]:
+        """Yield each read, the sums that it may count, and whether it returned one, or None if that is unknown.
+
+        Reads are in completion order, updates in invocation order.
+        """
         sums, applied = SubsetSums(), 0
+        latest: list[tuple[float, int]] = []
         for read in reads:
             while applied < len(updates) and not read.precedes(updates[applied]):
-                sums = sums.with_optional([self._amount(updates[applied])])
+                update = updates[applied]
+                sums = sums.with_optional([self._amount(update)])
+                insort(latest, (inf if update.ended is None else update.ended, self._amount(update)))
+                del latest[:-MISSED_MAX]
                 applied += 1
-            yield read, sums
+            is_possible = sums.allows(self._total(read))
+            missed = sums.minimum + sums.maximum - self._total(read)  # the bounds add up to the sum of all additions
+            if is_possible is None and _is_subset_sum(missed, [amount for _, amount in reversed(latest)]):
+                is_possible = True
+            yield read, sums, is_possible
 
     def _find_impossible(self) -> Anomaly | None:
         wrong = []
         for key, reads in self._reads.items():
-            for read, sums in self._sums(reads, self._updates.get(key, ())):
-                is_possible = sums.allows(self._total(read))
+            for read, sums, is_possible in self._sums(reads, self._updates.get(key, ())):
                 if is_possible is False:
                     wrong.append((read, sums.minimum + self._start, sums.maximum + self._start))
                 elif is_possible is None:
@@ -169,8 +185,8 @@ class CounterReads:
         optional = [each for each in updates if each.outcome is not Kind.OK or each.invocation in skipped]
         telling = [
             (read, (sums.minimum, sums.maximum))
-            for read, sums in self._sums(reads if optional else (), certain)
-            if not sums.allows(self._total(read))
+            for read, sums, is_possible in self._sums(reads if optional else (), certain)
+            if not is_possible
         ]
         if not telling:
             return None
@@ -240,7 +256,7 @@ class CounterReads:
             steps -= replay_steps
             chosen = (each for index, each in enumerate(optional) if index < omitted.get(amounts[index], at))
             updates = sorted((*certain, *chosen), key=lambda each: each.began)
-            answers = {sums.allows(self._total(read)) for read, sums in self._sums(reads, updates)}
+            answers = {is_possible for _, _, is_possible in self._sums(reads, updates)}
             if answers == {True}:
                 return True
             is_exact &= False in answers
@@ -253,3 +269,13 @@ class CounterReads:
         omitted = [f"  and {len(operations) - len(listed):,} more operations"] if len(listed) < len(operations) else []
         anomaly = build_anomaly(kind, headline, listed, self._history, closing=(*omitted, extent))
         return replace(anomaly, operations=operations, history=with_non_client_events(self._history, operations))
+
+
+def _is_subset_sum(total: int, amounts: Sequence[int]) -> bool:
+    """Return whether some of these few amounts add up to `total`. It is quickest if they come first."""
+    sums = {0}
+    for amount in amounts:
+        if total in sums:
+            break
+        sums |= {each + amount for each in sums}
+    return total in sums

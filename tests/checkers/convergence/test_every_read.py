@@ -170,6 +170,23 @@ def test_a_read_among_too_many_sums_is_not_upheld_on_bounds(kind: str) -> None:
     assert "--accept bounded-reads" in assess(build(text), consistency=VISIBILITY).verdict.reason
 
 
+@pytest.mark.parametrize(
+    ("missed", "expected"),
+    [
+        pytest.param(3**20, "upheld", id="the concurrent addition"),
+        pytest.param(3**20 + 3**12, "upheld", id="a recent addition too"),
+        pytest.param(2, "undecided", id="no additions"),
+    ],
+)
+def test_a_read_among_too_many_sums_may_miss_the_latest_additions(missed: int, expected: str) -> None:
+    powers = [3**power for power in range(15)]
+    total = sum(powers) + 3**20
+    lines = [f"0 invoke add {each}\n0 ok add" for each in powers]
+    lines += [f"0 invoke add {3**20}", f"1 invoke read\n1 ok read {total - missed}", "0 ok add"]
+    lines += [f"1 invoke final-read\n1 ok final-read {total}"]
+    assert verdict_name(assess(parse("\n".join(lines)), consistency=VISIBILITY).verdict) == expected
+
+
 @pytest.mark.parametrize("amounts", [(1, 1), (1, 5), (-5, 5), (1, 100)], ids=str)
 def test_a_correct_counter_with_many_timeouts_is_upheld(amounts: tuple[int, int], seeds) -> None:
     for seed in seeds(3):
