@@ -18,7 +18,7 @@ from ..event import Event
 from ..formats.codec import PartialHistory
 from ..formats.log_lines import mark_explainable
 from ..formats.lookalikes import Lookalikes
-from ..header import EMPTY_HEADER, Header
+from ..header import EMPTY_HEADER, OPTIONAL_RESULTS, Header
 from ..history import History
 from ..tally import Tally
 from ..values import Map
@@ -90,6 +90,9 @@ def _join_headers(histories: Sequence[History]) -> Header:
                 raise input_error(history.path, f"cannot be joined, because another file has another {name}")
             if value != default:
                 header = replace(header, **{name: value})
+    if not all(history.header.extra.get(OPTIONAL_RESULTS) is True for history in histories):
+        extra = Map({name: each for name, each in header.extra.items() if name != OPTIONAL_RESULTS})
+        header = replace(header, extra=extra)  # it would excuse the results in the other files
     return replace(header, resolution_ns=max(history.header.resolution_ns for history in histories))
 
 

@@ -10,10 +10,11 @@ from typing import Any
 
 import pytest
 
-from upheld import Follower, History, MalformedHistory, UsageError, parse, read_history
+from upheld import Follower, Header, History, MalformedHistory, UsageError, parse, read_history, record
 from upheld.checkers.assess import assess
 from upheld.checkers.verdict import verdict_name
 from upheld.histories.loading.options import DEFAULT_OPTIONS
+from upheld.histories.values import Map
 
 
 def read(text: str, encoding: str = "utf-8") -> History:
@@ -148,6 +149,16 @@ def test_files_are_joined_on_request(upheld: Any, seen: int, status: int) -> Non
     assert "pass --join" in upheld("check", "a.jsonl", "b.jsonl").out
     code, out, _ = astuple(upheld("check", "b.jsonl", "a.jsonl", "--join"))
     assert (code, "b.jsonl, line 1" in out) == (status, bool(status))
+
+
+@pytest.mark.parametrize("fields", [(True, True), (True, False), (False, True)], ids=str)
+def test_results_are_optional_only_if_every_joined_file_says_so(tmp_path: Path, fields: tuple[bool, bool]) -> None:
+    paths = [tmp_path / "a.jsonl", tmp_path / "b.jsonl"]
+    for path, has_field in zip(paths, fields, strict=True):
+        header = Header(extra=Map({"optional_results": True} if has_field else {}))
+        with record(path, header=header) as recorder, recorder.operation(process=0, action="write", argument=1):
+            pass
+    assert ("optional_results" in read_history(paths).header.extra) == all(fields)
 
 
 def test_joined_files_keep_their_differences(tmp_path: Path) -> None:
