@@ -33,6 +33,8 @@ from .deletes import reported_results
 from .grammar import NOT_FOUND, means_absent
 from .results import is_plain_acknowledgement, may_be_refusal
 from .view import NOTHING, Mask, OperationView
+lazy from .readings import is_refuted
+lazy from .workloads import KnownWorkload
 
 _REMOVALS: Final = ("delete", "remove")
 _REPORTERS: Final = ("add", *_REMOVALS)
@@ -49,8 +51,9 @@ def set_aside_optional_results(
     """Return the history without the optional results that cannot be checked, and the entries for them."""
     extra = Map({name: each for name, each in history.header.extra.items() if name != OPTIONAL_RESULTS})
     view = OperationView(history.replace(header=structs.replace(history.header, extra=extra)))
+    possible_reports = _find_possible_reports(view, model)
     for action in sorted(view.actions & acknowledgements(model).keys()):
-        if is_result_required(model, action, True):
+        if is_result_required(model, action, True) or action in possible_reports:
             continue
         if is_interpreted(model) and action in _REPORTERS and _returns_one_flag(view, action):
             # Inference would take a constant false for a report at once, and refute a client that means nothing by it.
@@ -58,6 +61,10 @@ def set_aside_optional_results(
             view.apply(interpreted("result", "treated as 0", ""), rows, result=view.column_of(rows, [0]))
         elif _reports_presence(view, model, action):
             decision = _accepted("it seems to say whether a value was there before, which the model does not check")
+            view.apply(decision, view.has_action(action) & view.is_ok, result=MISSING)
+        elif _fits_neither_meaning(view, model, action):
+            reason = "it says correctly neither whether the element was new, nor whether it was there before"
+            decision = unchecked("result", reason, "return whether the set changed, or None", is_ambiguous=True)
             view.apply(decision, view.has_action(action) & view.is_ok, result=MISSING)
         elif not reports_changes(view, model, action):
             _set_aside(view, action)
@@ -67,6 +74,38 @@ def set_aside_optional_results(
         rows = view.has_action("cas") & view.is_ok & view.has_type(view.result, *NOTHING)
         view.apply(unchecked("result", reason, remedy, is_ambiguous=True), rows)
     return view.history(), [*view.coverage(), *_omitted_entries(omitted)]
+
+
+def _find_possible_reports(view: OperationView, model: Model[Any]) -> set[str]:
+    """Return the actions whose flags are left to inference, which checks them or records them as unchecked.
+
+    These return both flags among other results, or only true although the set's other update returns both flags.
+    """
+    if type(model) not in {ElementSet, KeyValue}:
+        return set()
+    varying = {action for action in _REPORTERS if _has_both_flags(view, action)}
+    mixed = {action for action in varying if len(view.results(action)) > 1}
+    if bool in view.results("add"):  # its false may be a refusal
+        mixed.discard("add")
+    if type(model) is KeyValue or not varying:
+        return mixed
+    return mixed | {action for action in {*_REPORTERS} - varying if _returns_only_true(view, action)}
+
+
+def _has_both_flags(view: OperationView, action: str) -> bool:
+    """Return whether the results include true and false, or their only numbers are 0 and 1 and repeat no value."""
+    rows = view.has_action(action) & view.has_value(view.result)
+    if (view.result[rows] == view.argument[rows]).all():
+        return False
+    results = view.distinct_results(action)
+    if len({each for each in results if type(each) is bool}) == 2:
+        return True
+    numbers = {each for each in results if type(each) is int}
+    return numbers == {0, 1} and not numbers <= {*view.distinct_arguments("put")}
+
+
+def _returns_only_true(view: OperationView, action: str) -> bool:
+    return view.results(action) - NOTHING == {bool} and False not in view.distinct_results(action)
 
 
 def _none_is_a_match(view: OperationView, history: History) -> bool:
@@ -98,8 +137,29 @@ def _reports_presence(view: OperationView, model: Model[Any], action: str) -> bo
     """Return whether the results of a write seem to say if a value was there before, in a form that no model checks."""
     is_set = isinstance(model, ElementSet | Multiset)
     if _marks_creation(view, action, flag=False, by_element=is_set):
-        return True
+        return type(model) is not ElementSet or _may_mark_new_elements(view, model, flag=False)
     return type(model) is not ElementSet and _marks_creation(view, action, flag=True, by_element=is_set)
+
+
+def _fits_neither_meaning(view: OperationView, model: Model[Any], action: str) -> bool:
+    """Return whether a set's adds are wrong as reports of changes, and their counts suggest the opposite meaning."""
+    if type(model) is not ElementSet or not _marks_creation(view, action, flag=False, by_element=True):
+        return False
+    return not _may_mark_new_elements(view, model, flag=True)
+
+
+def _may_mark_new_elements(view: OperationView, model: ElementSet, *, flag: bool) -> bool:
+    """Return whether a set's updates have an order in which exactly the adds of new elements return `flag`.
+
+    The reads are left out, because the run may allow them to be stale.
+    """
+    updates, decision = OperationView(view.history()), interpreted("result", "it is a report")
+    adds = updates.has_action("add") & updates.is_ok
+    is_new = [each == flag for each in updates.values_at(updates.result, adds)]
+    updates.apply(decision, adds, result=updates.column_of(adds, is_new))
+    updates.apply(decision, updates.has_action("remove"), result=MISSING)
+    updates.apply(decision, ~updates.has_action("add", "remove"), action=MISSING)
+    return not is_refuted(updates.history(), KnownWorkload("", model=model.reporting_changes()))
 
 
 def _marks_creation(view: OperationView, action: str, *, flag: bool, by_element: bool) -> bool:

@@ -117,7 +117,7 @@ def exercise(
     extra = Map({OPTIONAL_RESULTS: True} | ({} if final_session is None else {FINAL_SESSION: final_session}))
     with TemporaryDirectory() as folder:
         file = path or Path(folder) / "history.jsonl"
-        header = Header(model=model if isinstance(model, str) else None, seed=seed, initial=initial, extra=extra)
+        header = Header(model=_name_for_header(model), seed=seed, initial=initial, extra=extra)
         with record(file, header=header, definite=definite, fsync="close" if path else "never") as recorder:
             pool = [ThreadClient(invoke, workload, recorder, number, clients, seed) for number in range(clients)]
             run = ClientRun(workload, pool, timeout, final_session=final_session)
@@ -143,6 +143,15 @@ def exercise(
     if not isinstance(verdict, Refuted):
         notes += describe_omitted(entries)
     return with_keyword_hints(replace(verdict, notes=(*counts, *verdict.notes, *notes)), model, initial)
+
+
+def _name_for_header(model: Model[Any] | str) -> str | None:
+    """Return the name under which `upheld check` finds the same model, or None if it is not built in or has options."""
+    if isinstance(model, str):
+        return model
+    name = model_name(model)
+    is_plain = type(model) is MODELS.get(name) and vars(model) == vars(builtin_model(name))
+    return name if is_plain else None
 
 
 def with_initial_value(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:

@@ -5,6 +5,7 @@ import threading
 import pytest
 
 from upheld import Refuted, Undecided, Upheld, check_linearizability, exercise, read_history
+from upheld.specs.objects.element_set import ElementSet
 from upheld.specs.objects.kv import KeyValue
 
 
@@ -92,6 +93,22 @@ def test_results_of_a_set_are_checked(is_correct, expected):
             return was_present if call.action == "contains" else [*data]
 
     assert isinstance(exercise(perform, "set", clients=2, operations=20), expected)
+
+
+@pytest.mark.parametrize(("model", "name"), [(ElementSet(), "set"), (ElementSet(()), None)], ids=["plain", "options"])
+def test_the_file_of_a_run_with_a_model_instance_has_its_verdict(model, name, tmp_path):
+    data = set()
+
+    def perform(call):
+        if call.action in {"add", "remove"}:
+            (data.add if call.action == "add" else data.discard)(call.argument)
+            return True
+        return call.argument in data if call.action == "contains" else [*data]
+
+    assert isinstance(exercise(perform, model, clients=1, operations=60, path=tmp_path / "run.jsonl"), Upheld)
+    recorded = read_history(tmp_path / "run.jsonl")
+    assert recorded.header.model == name
+    assert isinstance(check_linearizability(recorded), Upheld)
 
 
 @pytest.mark.parametrize(("ok", "refusal"), [(True, False), (200, 503), ("OK", "ERR"), ({"ok": True}, {"ok": False})])
