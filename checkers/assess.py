@@ -119,9 +119,6 @@ def _without_optional_results(history: History, model: Model[Any] | str | None) 
     """Set aside the results in a file of `exercise` or `live` that the run itself set aside."""
     if history.header.extra.get(OPTIONAL_RESULTS) is not True:
         return history
-    if model is None:  # these runs record the standard actions of their model
-        actions = {each.action for each in history.operations}
-        model = next((name for name, each in MODELS.items() if actions <= each.actions), None)
     resolved = model_named(model) if isinstance(model, str) and model in MODELS else model
     if isinstance(resolved, str | None):
         return history

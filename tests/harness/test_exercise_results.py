@@ -108,7 +108,7 @@ def test_the_file_of_a_run_with_a_model_instance_has_its_verdict(model, name, tm
     assert isinstance(exercise(perform, model, clients=1, operations=60, path=tmp_path / "run.jsonl"), Upheld)
     recorded = read_history(tmp_path / "run.jsonl")
     assert recorded.header.model == name
-    assert isinstance(check_linearizability(recorded), Upheld)
+    assert isinstance(check_linearizability(recorded, None if name else model), Upheld)
 
 
 @pytest.mark.parametrize(("ok", "refusal"), [(True, False), (200, 503), ("OK", "ERR"), ({"ok": True}, {"ok": False})])

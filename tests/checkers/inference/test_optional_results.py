@@ -46,5 +46,5 @@ test_flags = verdicts(
         calls("add", "true true") + HAS + "; " + calls("remove", "true true") + LACKS,
         SET,
     ),
-    case("no model is named", UPHELD, calls("add", "true true") + HAS, UNNAMED),
+    case("no model is named", UNDECIDED, calls("add", "true true") + HAS, UNNAMED),
 )
