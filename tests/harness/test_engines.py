@@ -263,11 +263,12 @@ def test_a_cluster_that_runs_somewhere_does_the_work_and_stays(works: ModuleType
                 assert by_seed(list(engine.completed())) == {("squares", n): n**2 for n in range(20)}
 
 
-def test_without_its_library_the_engine_says_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(sys.modules, "distributed", None)
-    monkeypatch.delitem(sys.modules, "upheld.harness.campaigns.executors.dask", raising=False)
-    with pytest.raises(UsageError, match="pip install distributed"):
-        engines.create_executor("dask", jobs=1)
+@pytest.mark.slow
+def test_without_its_library_the_engine_says_what_to_install(tmp_path) -> None:
+    script = "import sys; sys.modules['distributed'] = None; from upheld.cli import main; sys.exit(main())"
+    command = [sys.executable, "-c", script, "run", "chat", "--executor", "dask"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, encoding="utf-8", check=False)
+    assert (done.returncode, "pip install distributed" in done.stderr) == (2, True)
 
 
 @pytest.mark.slow
