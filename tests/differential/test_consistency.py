@@ -327,7 +327,10 @@ def test_what_is_not_known_refutes_nothing(shard: int, record_property: Record, 
             for name in names:
                 broken.expect(isinstance(as_all[name], Refuted) != truth[name], name, "as all: another verdict", ops)
                 is_allowed = any(each[name] for each in truths)
-                broken.expect(isinstance(of_start[name], Refuted) != is_allowed, name, "start: another verdict", ops)
+                # `begun_somehow` tries no initial value that is also written, which the checker cannot rule out.
+                may_be_written = "was also written later" in getattr(of_start[name], "reason", "")
+                agrees = may_be_written or isinstance(of_start[name], Refuted) != is_allowed
+                broken.expect(agrees, name, "start: another verdict", ops)
                 if name in upheld:
                     broken.expect(not isinstance(as_excerpt[name], Refuted), name, "excerpt: refuted", ops)
     record_property("histories: something unknown", size(RANDOM_HISTORIES) // SHARDS // 4)
