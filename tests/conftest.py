@@ -21,8 +21,6 @@ import msgspec
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from hypothesis.internal import constants_ast
-from hypothesis.internal.conjecture import providers
 
 sys.path.append(str(Path(__file__).parent / "lib"))
 sys.path.append(str(Path(__file__).parents[1] / "benchmarks" / "lib"))
@@ -39,9 +37,6 @@ settings.register_profile(
     suppress_health_check=[HealthCheck.too_slow],
 )
 settings.load_profile("upheld")
-# Hypothesis also draws the constants of the local modules that are loaded. In a checkout, those include upheld's, so
-# its examples would depend on the tests that ran before.
-constants_ast.is_local_module_file = providers.is_local_module_file = lambda _: False
 
 SEED_LINE = "seed: the default" if CHOSEN_SEED is None else f"seed: UPHELD_SEED={CHOSEN_SEED}"
 
