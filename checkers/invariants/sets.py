@@ -148,6 +148,10 @@ class SetInvariant(Invariant):
         reads = observed.ending.closing or observed.ending.trailing
         return reads if len(Requirements(observed.required).losses(reads)) == len(reads) else ()
 
+    def _find_witness(self, observed: _Set, loss: Loss) -> Operation | None:
+        """Return a read that contains the lost element, to be listed with the loss."""
+        return _find_contrast(observed, loss)
+
     def _find_loss(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
         """Return the violation if a final read, or every closing read of a set without final reads, lacks an element."""
         final_reads = FinalReads(history)
@@ -161,7 +165,7 @@ class SetInvariant(Invariant):
         observed = next(each for each in sets if each.reads[0].key == loss.read.key)
         name = "final read" if observed.ending.final else "last read"
         closing = (self.rule, format_extent(extent, name))
-        anomaly = explain_loss(LOST, loss, name, history, closing=closing, other=_find_contrast(observed, loss))
+        anomaly = explain_loss(LOST, loss, name, history, closing=closing, other=self._find_witness(observed, loss))
         return ScanResult(anomaly=anomaly, checked=extent.reads, evidence=extent.evidence())
 
     def _find_unexpected(self, observed: _Set, history: History) -> Anomaly | None:
@@ -278,14 +282,6 @@ class SetFull(SetInvariant):
             notes=(_DUPLICATES_NOTE,) if duplicate else (),
         )
 
-    def shows(self, history: History, kind: str) -> bool:
-        """Return whether `history` has an anomaly of the given kind.
-
-        An excerpt lacks the reads that returned a lost element, so it also counts if `Set` refutes it.
-        """
-        is_classic = kind == LOST and not self.linearizable and Set(adds=self.adds, read=self.read).shows(history, kind)
-        return is_classic or super().shows(history, kind)
-
     def _assumes_convergence(self, anomaly: Anomaly, reads: Sequence[Operation], final_reads: FinalReads) -> bool:
         return not self.linearizable and super()._assumes_convergence(anomaly, reads, final_reads)
 
@@ -297,6 +293,11 @@ class SetFull(SetInvariant):
         reads = observed.ending.closing
         seen = Requirements(each for each in observed.required if each.element in observed.sightings)
         return reads if len(seen.losses(reads)) == len(reads) else ()
+
+    def _find_witness(self, observed: _Set, loss: Loss) -> Operation | None:
+        # Closing reads refute only because some read returned the element.
+        sighting = None if observed.ending.final else observed.sightings.get(loss.required.element)
+        return _find_contrast(observed, loss) or sighting
 
     def _find_regression(self, sets: Sequence[_Set], history: History) -> ScanResult | None:
         """Return the violation if the last read of a replica lacks an element that an earlier read there returned."""
