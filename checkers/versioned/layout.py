@@ -105,12 +105,12 @@ def version_of(value: Value, *, is_opaque: bool = False) -> Value:
 
 
 def find_layout(history: History, records: Sequence[Record]) -> Layout | None:
-    """Return the layout, or None if plain `kv` can express the history, or if its versions are unclear."""
+    """Return the layout, or None if plain `kv` can express the history, or if its versions or results are unclear."""
     written = {identity(each.operation.argument) for each in records if each.action not in {"get", "delete"}}
     initial = history.header.initial
     is_zero = any(same(initial, zero) and identity(zero) not in written for zero in _GO_ZEROS)
     absent = initial if is_zero and not isinstance(initial, Missing) else None
-    if not _reads_resemble_writes(records, absent):
+    if not _reads_resemble_writes(records, absent) or _has_unclear_answers(history, records, absent):
         return None
     layout = Layout(
         absent=absent,
@@ -136,6 +136,25 @@ def _has_unclear_version(record: Record, layout: Layout) -> bool:
         return True
     sent = record.sent.get(layout.version) if layout.version != layout.match else None
     return bool(sent) and record.operation.outcome is Kind.OK and sent != record.received.get(layout.version)
+
+
+def _has_unclear_answers(history: History, records: Sequence[Record], absent: Value) -> bool:
+    """Return whether the results of put-if-absent are no flags, and most are no values that it could have found."""
+    answers = [each.operation for each in records if each.action == "put-if-absent"]
+    shown = [each for each in answers if each.outcome is Kind.OK and not _is_flag(each.result, absent)]
+    if all(each.result in (0, 1) for each in shown):
+        return False
+    starts = (history.header.initial, *history.header.initial_by_key.values())
+    held = Counter(identity(each) for each in starts if not isinstance(each, Missing))
+    held.update(identity(each.operation.argument) for each in records if each.action not in {"get", "delete"})
+    return 2 * sum(held[identity(each.result)] > same(each.result, each.argument) for each in shown) < len(shown)
+
+
+def _is_flag(result: Value | Missing, absent: Value) -> bool:
+    """Return whether a result that is no number can only say if a conditional write took effect."""
+    if isinstance(result, Missing | bool | None) or same(result, absent):
+        return True
+    return str(result).lower() in words.ACKNOWLEDGEMENTS or result in words.REFUSALS
 
 
 def _deletes_return_previous(records: Sequence[Record], written: Collection[Any]) -> bool:

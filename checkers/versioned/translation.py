@@ -153,7 +153,7 @@ class Translator:
         value = None if isinstance(operation.result, Missing) else self._value(operation.result)
         if action == "get":
             return {"value": value}
-        if is_conditional and value in ("EXISTS", "NOT_STORED", "NOT_FOUND"):  # memcached
+        if is_conditional and value in words.REFUSALS:
             return {"succeeded": False} | ({} if value == "NOT_STORED" else {"exists": value == "EXISTS"})
         if action == "delete" and value in ("DELETED", "NOT_FOUND"):
             return {"deleted": int(value == "DELETED")}

@@ -63,6 +63,7 @@ MISMATCH_ERROR: Final = re.compile(
 NOT_MODIFIED_ERROR: Final = re.compile(r"(?i)\b304\b|not.?modified")
 ABSENCE_ERROR: Final = re.compile(r"(?i)\b404\b|errnokey|not.?found|no.?such.?key")
 ACKNOWLEDGEMENTS: Final = frozenset({"", "ok", "success", "done", "stored", "created", "updated", "deleted"})
+REFUSALS: Final = ("EXISTS", "NOT_STORED", "NOT_FOUND")  # of memcached
 
 
 @lru_cache(maxsize=1024)
