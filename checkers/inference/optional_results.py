@@ -59,6 +59,9 @@ def set_aside_optional_results(
             # Inference would take a constant false for a report at once, and refute a client that means nothing by it.
             rows = view.has_action(action) & view.has_type(view.result, bool)
             view.apply(interpreted("result", "treated as 0", ""), rows, result=view.column_of(rows, [0]))
+        elif (flag := _find_flag_beside_null(view, model, action)) is not None:
+            rows = view.has_action(action) & view.has_type(view.result, bool, int)
+            view.apply(interpreted("result", "treated as a flag", ""), rows, result=view.column_of(rows, [flag]))
         elif _reports_presence(view, model, action):
             decision = _accepted("it seems to say whether a value was there before, which the model does not check")
             view.apply(decision, view.has_action(action) & view.is_ok, result=MISSING)
@@ -169,16 +172,18 @@ def _marks_creation(view: OperationView, action: str, *, flag: bool, by_element:
     targets = (view.key.astype(np.int64) << 32) + (view.argument if by_element else 0)
     writes = view.has_action(action)
     codes = (code for code, each in view.distinct(view.result[writes]).items() if each == flag)
-    flagged, written, pending, removed = (
+    initial = view.header.initial if by_element and isinstance(view.header.initial, tuple) else ()
+    initial_codes = (code for code, each in view.distinct(view.argument[writes]).items() if each in initial)
+    flagged, written, excused, removed = (
         Counter(targets[rows].tolist())
         for rows in (
             writes & view.among(view.result, codes),
             writes & view.is_ok,
-            writes & view.has_outcome(Kind.INFO),
+            writes & (view.has_outcome(Kind.INFO) | view.among(view.argument, initial_codes)),
             view.has_action(*_REMOVALS),
         )
     )
-    return all(1 - pending[each] <= flagged[each] <= 1 + removed[each] for each in written)
+    return all(1 - excused[each] <= flagged[each] <= 1 + removed[each] for each in written)
 
 
 def _returns_flags(view: OperationView, action: str) -> bool:
@@ -190,6 +195,18 @@ def _returns_one_flag(view: OperationView, action: str) -> bool:
     """Return whether the results are all false, all 0 or all 1. For these clients, true is an acknowledgement."""
     types, results = {*view.results(action)}, view.distinct_results(action)
     return (types, results) in (({bool}, [False]), ({int}, [0]), ({int}, [1]))
+
+
+def _find_flag_beside_null(view: OperationView, model: Model[Any], action: str) -> bool | None:
+    """Return the one flag of an action whose other results are null, if inference can check it as a report."""
+    if action not in _REPORTERS or type(model) not in {ElementSet, KeyValue} or not view.results(action) & NOTHING:
+        return None
+    match [each for each in view.distinct_results(action) if type(each) not in NOTHING]:
+        case [1] if int in view.results(action):  # true stays an acknowledgement
+            return True
+        case [False] if action == "remove":
+            return False
+    return None
 
 
 def reports_changes(view: OperationView, model: Model[Any], action: str) -> bool:

@@ -28,6 +28,21 @@ test_flags = verdicts(
         SET,
         consistency="causal",
     ),
+    case(
+        "presence of an initial element", UPHELD, f"0 add 5 -> true; 0 add 6 -> false; {HAS}", SET | {"initial": (5,)}
+    ),
+    case("wrong constant and null", UNDECIDED, calls("add", "1 1 null") + HAS, SET),
+    case("right constant and null", UPHELD, calls("add", "1 null") + HAS, SET),
+    case("false for a present element", REFUTED, calls("add", "null") + calls("remove", "false null") + LACKS, SET),
+    case("false if absent", UPHELD, calls("add", "null") + calls("remove", "null false") + LACKS, SET),
+    case("false if a key is absent", UPHELD, deletes("null false"), KV),
+    case("one key is deleted twice", UNDECIDED, deletes("1 1 null"), KV),
+    case(
+        "old value of 1 and null",
+        UPHELD,
+        f"0 put x: 1 -> x: null; 0 delete x: -> x: 1; 0 delete x: -> x: null; {GET}",
+        KV,
+    ),
     case("neither meaning fits", UNDECIDED, calls("add", "true true false") + HAS, SET),
     case("present after a remove", UNDECIDED, calls("add", "0") + calls("remove", "OK") + calls("add", "1") + HAS, SET),
     case("right flags and null", UPHELD, calls("add", "null") + calls("remove", "true false null") + LACKS, SET),
