@@ -147,6 +147,9 @@ class RaftTruth(Truth):
         if server.is_leader or is_first:  # log matching covers the earlier entries, and agreement the followers
             self.require("commit_by_quorum", is_majority(self.holders(index, entry), server.members))
             self.promises["committed_on_majority"].setdefault((index, entry), server.configuration())
+        elif not self.options.changes_members:  # sparse notes do not show that a leader has become a follower
+            for rule in ("commit_by_quorum", "committed_on_majority"):
+                self.require(rule, is_majority(self.holders(index, entry), server.members), is_visible=False)
         self.check_disks()
 
     def acknowledged(self, server, index):
