@@ -204,9 +204,11 @@ class CounterReads:
             for final, count in zip(finals, counts, strict=True):
                 if count and 0 < largest[count - 1][0] > sign * (self._total(final) - base) - offset:
                     return _Loss(final, [witnesses[largest[count - 1][1]]])
+        # Of final reads that are otherwise alike, the one that ends first may count the fewest additions.
+        latest_first = sorted(zip(finals, counts, strict=True), key=lambda each: each[0].ended or 0, reverse=True)
         cases = {
             (self._total(final), count, sum(each.precedes(final) for each in late)): final
-            for final, count in zip(finals, counts, strict=True)
+            for final, count in latest_first
             if count
         }
         for (total, count, _), final in cases.items():

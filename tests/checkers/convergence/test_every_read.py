@@ -248,3 +248,10 @@ def test_an_indeterminate_add_may_take_effect_after_a_final_read_unless_quiescen
     history = build("+2 ?1 f[2] r[1,2]")
     assert verdict_name(Set().check(history)) == "upheld"
     assert verdict_name(visibility(history)) == "refuted"
+
+
+def test_a_late_addition_explains_only_the_final_reads_that_it_began_before() -> None:
+    final = "3 invoke final-read node=n1\n3 ok final-read 4"
+    lines = ["0 invoke add 1\n0 info add", "1 invoke add 4\n1 info add", "2 invoke read\n2 ok read 1"]
+    lines += [final, "4 invoke add 3", final, "4 ok add"]
+    assert visibility(parse("\n".join(lines))).anomaly.kind == "missing-update"
