@@ -363,7 +363,10 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
     for each in explanations(
         run.history, run.case, results, run.backend, assumed.starts, whole, is_summary=run.options.is_summary
     ):
-        if each.anomaly.history is not None and _is_refuted_alone(each.anomaly.history, run):
+        parts = [each.anomaly.history]
+        if assumed.starts and each.anomaly.beside:  # a write that is only listed may make the assumed start needless
+            parts.append(run.history.only(each.anomaly.operations))
+        if all(part is not None and _is_refuted_alone(part, run) for part in parts):
             return builder.refuted(each.anomaly, each.event, each.left_out)
     return builder.refuted(replace(each.anomaly, history=run.history), each.event, each.left_out)
 

@@ -122,12 +122,12 @@ def answer(rng: Random, allowed: Any, asked: Any) -> Any:
     return rng.choice(allowed)
 
 
+def written(history: History) -> set[Any]:
+    return {(key, value) for each in history.operations for word, key, value in each.argument if word == "w"}
+
+
 def without_reads_from_others(story: History, whole: History, anomaly: Anomaly) -> History:
     """Drop the reads of values that only other transactions wrote. An explanation of a cycle just cites those writes."""
-
-    def written(history: History) -> set[Any]:
-        return {(key, value) for each in history.operations for word, key, value in each.argument if word == "w"}
-
     foreign = written(whole) - written(story)
     on_cycle = {edge.before for edge in anomaly.edges or ()}
     kept = {}
@@ -151,7 +151,9 @@ def proves_itself(history: History, **asked: Any) -> bool:
     assert anomaly.history is not None
     told = {index for each in anomaly.operations for index in (each.invocation, each.completion)}
     story = history.filter(lambda event: event.index in told or event.process == PHASES)
+    has_other_source = False  # without it, a read may seem to come from a later write of the same value
     if verdict.checker == "isolation" and "txn" in history.columns.actions:
+        has_other_source = bool(written(story) & written(history.without(anomaly.operations)))
         story = without_reads_from_others(story, history, anomaly)
     for alone in (story, anomaly.history):
         again = assess(alone, **asked).verdict
@@ -162,7 +164,7 @@ def proves_itself(history: History, **asked: Any) -> bool:
             again = assess(story.without(anomaly.beside), **asked).verdict
             assert isinstance(again, Refuted), shown
         is_implied = verdict.method.startswith("implication")  # a stale read is not linearizable, either
-        assert is_implied or again.anomaly.kind == anomaly.kind, shown
+        assert is_implied or (alone is story and has_other_source) or again.anomaly.kind == anomaly.kind, shown
     return True
 
 
@@ -204,3 +206,7 @@ def test_so_are_those_of_replicas_that_do_not_come_together(seeds) -> None:
                 event(client, Kind.OK, "read", rng.choice(LISTS[-5:])),
             ]
         refuted += proves_itself(History.of_events(events), consistency="eventual")
+
+
+def test_a_story_keeps_the_read_that_shows_the_start() -> None:
+    assert proves_itself(random_history("register with cas", 604193119))
