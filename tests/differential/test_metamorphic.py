@@ -123,6 +123,15 @@ def test_renaming_values_never_changes_the_verdict(name, tmp_path):
             assert type(verdict) is type(expected), (format_name, seed, renamed, str(verdict))
 
 
+def test_zero_is_a_value_in_a_go_struct_if_a_cas_expects_null(tmp_path):
+    common = {"process": 0, "key": "y", "outcome": "ok"}
+    operations = [
+        {**common, "action": "cas", "argument": [None, 0], "result": True, "start": 1, "end": 2},
+        {**common, "action": "get", "argument": None, "result": 0, "start": 3, "end": 4},
+    ]
+    assert isinstance(verdict_of(operations, "kv", "porcupine", tmp_path), Upheld)
+
+
 def rename_processes_and_keys(operations, rng):
     processes = rng.choice([[7, 0, 1000], ["alice", "bob", "ok"], ["read", "c-1", "null"]])
     keys = dict(zip("xy", rng.choice([[0, 1], ["value", "key"], ["empty", "null"], ["1", "/a/b"]]), strict=True))
