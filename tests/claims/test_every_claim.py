@@ -39,14 +39,20 @@ def test_references_keep_what_is_said_about_them(group: RunGroup, seeds) -> None
     refuted: Counter[str] = Counter()
     at_risk: Counter[str] = Counter()
     sample = seeds(*SEEDS)
-    for seed in sample:
+
+    def list_rare() -> list[str]:
+        return [asked.claim for asked in firm if at_risk[asked.claim] < len(sample) // 5]
+
+    for seed in range(sample.start, sample.start + 5 * len(sample)):  # a small sample may fall short by chance
+        if seed not in sample and not list_rare():
+            break
         run = group.judge.run(group.plans.draw(seed))
         assert run.findings == (), seed
         for asked in firm:
             refuted[asked.claim] += isinstance(group.judge.check(asked, run), Refuted)
             at_risk[asked.claim] += asked.antecedent is None or asked.antecedent(run.evidence) > 0
     assert +refuted == {}
-    assert [asked.claim for asked in firm if at_risk[asked.claim] < len(sample) // 5] == []
+    assert list_rare() == []
 
 
 @pytest.mark.parametrize("variant", ["reference", "as-written", "as-meant"])

@@ -89,7 +89,9 @@ class RaftTruth(Truth):
     def check_leaders(self, rule, entries, elections):
         for _, leader_term, log in elections:
             for (index, entry), term in entries.items():
-                self.require(rule, leader_term <= term or holds(log, index, entry))
+                # A snapshot shows no commands, so it hides which of two leaders of one term wrote an entry.
+                may_be_hidden = self.options.compacts and index <= len(log) and log[index - 1].term == entry.term
+                self.require(rule, leader_term <= term or holds(log, index, entry), is_visible=not may_be_hidden)
 
     # --- logs
 
