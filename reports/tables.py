@@ -149,13 +149,15 @@ def _group(group: GroupResult) -> list[RenderableType]:
     name = f"Runs of {label_system(group.system, group.variant, group.mutants)} ({'; '.join(setup)})"
     share = f"{math.floor(1000 * group.completed / group.runs) / 10:g}%" if group.runs else "none"
     never = ", ".join(kind for kind, times in group.faults.items() if not times)
+    # A pass of a service also counts the operations that succeeded within a fault, and there may be none.
+    when = "that began during a fault or right after one" if group.faults_injected else "during faults"
     lines = [
         *(
             [f"stopped after {group.runs:,} of {counted(group.asked, 'run')}: {group.cut_short}"]
             if group.cut_short
             else []
         ),
-        f"{group.completed:,} of {counted(group.runs, 'run')} ({share}) completed enough operations during faults",
+        f"{group.completed:,} of {counted(group.runs, 'run')} ({share}) completed enough operations {when}",
         *(
             f"{counted(count, 'run was', 'runs were')} ignored: {reason}"
             for reason, count in _most_frequent(group.unproven)
