@@ -14,12 +14,12 @@ from ...harness.faults.steps import REPLY_HELD, REPLY_LOST, STEP
 from ...harness.services.campaign.tactics import planner_of
 from ...harness.services.diagnostics import ABANDONED
 from ...harness.services.plans.steps import Step, StepList
-from ...harness.services.plans.trials import KILL, Trial, list_trials
+from ...harness.services.plans.trials import KILL, LONG_STALL, PAUSE, Trial, list_trials
 from ...histories.coverage import STEP_SUMMARY, CoverageEntry, Treatment
 from ...histories.evidence import Evidence
 from ...histories.text import counted
 
-NAMES: Final = {KILL: "a kill", REPLY_LOST: "a lost reply", REPLY_HELD: "a rival call"}
+NAMES: Final = {KILL: "a kill", REPLY_LOST: "a lost reply", REPLY_HELD: "a rival call", LONG_STALL: "a long stall"}
 NAMED_MAX: Final = 3
 """The number of unreached steps that the first screen names."""
 
@@ -38,8 +38,9 @@ def count_struck(evidence: Evidence) -> Counter[str]:
         earlier = [each.action for each in calls if each.invocation < event.index]
         started = (each.action for each in calls if each.invocation > event.index and each.invoked_ns == event.time)
         rival = next(started, "") if event.action == REPLY_HELD else ""
+        fault = LONG_STALL if "stall_ns" in event.extra else event.action
         if earlier:
-            counts[_name_trial(event.action, rival, earlier[-1], event.extra[STEP], event.extra["k"])] += 1
+            counts[_name_trial(fault, rival, earlier[-1], event.extra[STEP], event.extra["k"])] += 1
     return counts
 
 
@@ -83,6 +84,8 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
     yield caveat(name=f"{counted(len(entries), 'step')}: {', '.join(counts)}{remedy}")
     if unreached := [each.name for each in entries if not each.count]:
         yield caveat(name=f"no fault reached {_list_first(unreached)}")
+    if found.expiry and PAUSE in group.kinds:
+        yield caveat(name=f"no long stall was tried, since {found.expiry} even if a minute passes between calls")
     if found.unlisted:
         yield caveat(name=f"other requests got only the random search: {_list_first(found.unlisted)}")
     if found.gap:
@@ -99,8 +102,14 @@ def _has_struck(trial: Trial, uses: Mapping[str, int]) -> bool:
     return bool(uses.get(f"{key_of(STRUCK)}: {_name_trial(fault, rival, step.action, step.name, step.occurrence)}"))
 
 
+def _name_fault(trial: Trial) -> str:
+    if trial.rival in {"", trial.step.action}:
+        return NAMES[trial.fault]
+    return f"{NAMES[trial.fault]} {'with' if trial.fault == LONG_STALL else 'of'} {trial.rival}"
+
+
 def _describe(step: Step, trials: Sequence[Trial], missed: set[Trial]) -> CoverageEntry:
-    faults = {each: NAMES[each.fault] + f" of {each.rival}" * (each.rival not in {"", step.action}) for each in trials}
+    faults = {each: _name_fault(each) for each in trials}
     hits = [name for trial, name in faults.items() if trial not in missed]
     misses = [name for trial, name in faults.items() if trial in missed]
     parts = [f"on {step.node}" + f" at {' < '.join(step.lines)}" * bool(step.lines)]

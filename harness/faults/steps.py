@@ -42,7 +42,7 @@ KINDS: Final = (
         name=REPLY_HELD,
         does="the reply to a step of an application is held up, and its rival call starts",
         inverse="the reply arrives",  # at the latest `amount_ns` after the rival has ended
-        reads=("nodes", "amount_ns"),
+        reads=("nodes", "amount_ns", "stall_ns"),
         draw=lambda _: [],
         problem=_needs_reply,
     ),

@@ -50,7 +50,7 @@ class RecordedCall(NamedTuple):
 
 
 class PrintedLine(NamedTuple):
-    """A line that a node printed, with the time in seconds on the simulator's clock, which no fault changes."""
+    """A line that a node printed, with the time in seconds on the simulator's clock. It includes long stalls."""
 
     time: float
     node: str

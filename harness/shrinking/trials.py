@@ -18,9 +18,9 @@ from .windows import without_gaps
 def keep_one_trial(failure: Failure) -> Proposals:
     """Find one trial that fails by bisecting those that the counterexample cites, or else use delta debugging."""
     plan = failure.plan
-    if len(plan.faults) < 2 or not all(map(step_of, plan.faults)):
+    starts_ns = list(dict.fromkeys(each.armed_ns for each in plan.faults))  # a trial may have two faults
+    if len(starts_ns) < 2 or not all(map(step_of, plan.faults)):
         return
-    starts_ns = [each.armed_ns for each in plan.faults]
     trials = [Span(*each) for each in zip(starts_ns, [*starts_ns[1:], plan.phases.heal_ns], strict=True)]
     plan_with = partial(_with_trials, failure, trials)
     cited_ns = [each.planned.at_ns for each in failure.select_calls("counterexample")]
@@ -48,7 +48,7 @@ def _with_trials(failure: Failure, trials: Sequence[Span], kept: Sequence[Span])
     smaller = replace(
         plan,
         operations=tuple(replace(each, client=numbers[each.client]) for each in operations),
-        faults=tuple(fault for fault, trial in zip(plan.faults, trials, strict=True) if trial in kept),
+        faults=tuple(each for each in plan.faults if any(each.armed_ns == trial.start_ns for trial in kept)),
     )
     return map_times(smaller, without_gaps(removed))
 

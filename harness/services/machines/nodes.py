@@ -247,9 +247,10 @@ class ServiceNode:
         return MachineProcess(self._current_run().server, boot)
 
     def _read_wall_ns(self) -> int:
-        nodes = self.out.kernel.plan.node_ids
+        kernel = self.out.kernel
+        nodes = kernel.plan.node_ids
         skew_ns = WALL_SKEW_NS * nodes.index(self.name) if self.name in nodes else 0
-        return self.context.clock.wall_ns() + skew_ns
+        return self.context.clock.wall_ns() + skew_ns + kernel.skipped_ns(kernel.now)
 
     def on_message(self, sender: str, message: Message, out: Any, /) -> None:
         assert isinstance(message, Segment)

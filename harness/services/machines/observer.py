@@ -143,7 +143,9 @@ class Observer(ServiceNode):
         shared = self._current_run().shared_by_call
         # A call that got no value from `shared` never began its action.
         self._operations = [each for each in operations if not self._has_shared or each.invocation in shared]
-        self._encoded_calls = json.dumps([_record(each, shared.get(each.invocation)) for each in self._operations])
+        calls = [_record(each, shared.get(each.invocation)) for each in self._operations]
+        calls = [each._replace(start=self._add_stalls(each.start), end=self._add_stalls(each.end)) for each in calls]
+        self._encoded_calls = json.dumps(calls)
         # The work that the last call has caused needs as much time as any other.
         idle_ns = max([heal_ns, *(each.completed_ns or 0 for each in operations)])
         self._deadline_ns = idle_ns + self._bound_ns
@@ -168,7 +170,7 @@ class Observer(ServiceNode):
         if self.process is None:
             self._sent_lines = self._sent_requests = 0
             super().on_start(self.out)
-        faults_ended = self.out.kernel.phase_ns["heal"] / SECOND
+        faults_ended = self._add_stalls(self.out.kernel.phase_ns["heal"] / SECOND)
         self.deliver(("observe", self._remaining[0][0], self._encoded_calls, faults_ended))
 
     def deliver(self, *events: Entry) -> None:
@@ -182,7 +184,23 @@ class Observer(ServiceNode):
         unfinished = [tuple(line) for each in run.machines.values() if (line := each.read_unfinished_line(begun_ns))]
         requests = run.requests[self._sent_requests :]
         self._sent_requests = len(run.requests)
+        lines, unfinished, requests = map(self._restamp, (lines, unfinished, requests))
         super().deliver(("printed", lines, unfinished), ("served", requests), *events)
+
+    def _add_stalls(self, time_s: float) -> float:
+        """Return a time as the functions see it. A lease that expired in a long stall must not look fresh to them."""
+        return time_s + self.out.kernel.skipped_ns(round(time_s * SECOND)) / SECOND
+
+    def _restamp(self, records: Sequence[tuple[Any, ...]]) -> list[tuple[Any, ...]]:
+        return [(self._add_stalls(time_s), *rest) for time_s, *rest in records]
+
+    def _remove_stalls(self, time_s: float) -> int:
+        """Return the virtual time for a result of `_add_stalls`."""
+        time_ns = round(time_s * SECOND)
+        for start_ns, length_ns in self.out.kernel.stalls:
+            if time_ns >= start_ns + length_ns:
+                time_ns -= length_ns
+        return time_ns
 
     def _on_checked(self, check: str, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
         position, function = self._remaining[0]
@@ -268,7 +286,7 @@ class Observer(ServiceNode):
         if not is_outdated:
             # Only a full trace has these notes, so no digest depends on them.
             for time_s, node, text in self._cited_lines:
-                kernel.transport(self.name, CITED, round(time_s * SECOND), node, format_for_trace(text))
+                kernel.transport(self.name, CITED, self._remove_stalls(time_s), node, format_for_trace(text))
             kernel.note(self.name, PROPERTY, tuple(result))
         self.out.cancel_timer(TIMEOUT)
         if self._remaining and outcome != "fails" and not is_outdated:

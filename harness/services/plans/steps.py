@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from itertools import batched
+from itertools import batched, pairwise
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -23,7 +23,7 @@ from ...plan import Phases, PlannedOperation
 from ...simulator.routes import CLIENT_ADDRESS
 from ...simulator.run import Run, run_plan
 from ..diagnostics import MADE_SHARED
-from ..exchanges.naming import StepName, name_exchanges
+from ..exchanges.naming import WITH_DATA, StepName, name_exchanges
 from ..exchanges.pairing import Exchange, read_exchanges
 from ..exchanges.transfers import find_transfers
 from ..sites import read_sites
@@ -51,6 +51,7 @@ class Step(NamedTuple):
         is_shared: Whether the service's `shared` makes it, before the action begins.
         needs_used_key: Whether it is a step of the second call with a key.
         skipped: The number of steps with this name in the first call, if it is.
+        held_step: For a step that only contention causes, the step whose reply is held while a rival calls.
     """
 
     action: str
@@ -63,6 +64,7 @@ class Step(NamedTuple):
     is_shared: bool = False
     needs_used_key: bool = False
     skipped: int = 0
+    held_step: Step | None = None
 
     @property
     def occurrence(self) -> int:
@@ -75,6 +77,8 @@ class Step(NamedTuple):
         owner = "shared" if self.is_shared else self.action
         if self.needs_used_key:
             owner += " again"
+        if self.held_step:
+            owner += " contended"
         return f"{owner}: {self.name}" + f" #{self.k}" * (self.k > 1 and self.name != RESPONSE)
 
 
@@ -85,11 +89,13 @@ class Action(NamedTuple):
         sample: A call of it.
         length_ns: The time until it and its last step have ended, with some slack.
         has_late_steps: Whether some steps come after the response.
+        usual: The names of all requests that occur when idle, or when its calls do not overlap.
     """
 
     sample: PlannedOperation
     length_ns: int
     has_late_steps: bool
+    usual: frozenset[str] = frozenset()
 
 
 class StepList(NamedTuple):
@@ -98,12 +104,14 @@ class StepList(NamedTuple):
     Attributes:
         gap: Why it has none or why they are not all, or "".
         unlisted: The requests that get no trial: changes when idle, and those that differ between calls.
+        expiry: What goes wrong if as much time passes between calls as long stalls skip, or "".
     """
 
     actions: Mapping[str, Action] = {}
     steps: Sequence[Step] = ()
     gap: str = ""
     unlisted: Sequence[str] = ()
+    expiry: str = ""
 
 
 def with_own_key(sample: PlannedOperation, number: int) -> PlannedOperation:
@@ -130,6 +138,7 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
     traffic = _Traffic(run.evidence.trace, tested, range(idle_ns, calls[0].at_ns), window_ns)
     pairs = [traffic.compare_calls(first, second) for first, second in batched(calls, 2, strict=True)]
     actions, steps = _list_actions(run, pairs, has_shared=probe.host.has_shared)
+    actions = {name: each._replace(usual=traffic.list_usual(name, calls)) for name, each in actions.items()}
     unlisted = traffic.list_unlisted(steps, pairs[::2] + pairs[1::2])
     gaps = []
     if len(steps) > STEPS_MAX:
@@ -142,6 +151,17 @@ def probe_steps(probe: Probe, timing: ServiceTiming, tested: Collection[str]) ->
         if all(step.name == RESPONSE for step in steps):
             steps = []
     return run, StepList(actions, steps, "; ".join(gaps), unlisted)
+
+
+def list_contended_steps(run: Run, found: StepList, held: Sequence[Step], tested: Collection[str]) -> list[Step]:
+    """Return the new steps in a run whose faults hold the replies to these steps, while a rival calls."""
+    traffic = _Traffic(run.evidence.trace, tested, range(0), 0)
+    bounds_ns = [*(each.armed_ns for each in run.plan.faults), run.plan.phases.heal_ns]
+    steps: dict[tuple[str, str], Step] = {}
+    for held_step, window in zip(held, pairwise(bounds_ns), strict=True):
+        for step in traffic.list_unusual(held_step.action, found.actions[held_step.action].usual, range(*window)):
+            steps.setdefault((step.action, step.name), step._replace(held_step=held_step))
+    return list(steps.values())
 
 
 def _describe_excess(steps: Sequence[Step]) -> str:
@@ -252,6 +272,20 @@ class _Traffic:
         texts = {step.details.text for step in steps}
         names += [text for text in self._idle_changes if text not in texts]
         return list(dict.fromkeys(names))
+
+    def list_usual(self, action: str, calls: Sequence[PlannedOperation]) -> frozenset[str]:
+        """Return the names that occur when idle, and both names of each request of the calls of this action."""
+        steps = [step for call in calls if call.action == action for _, step in self._list_steps(call)]
+        return frozenset(self._idle | {step.details.text + ending for step in steps for ending in ("", WITH_DATA)})
+
+    def list_unusual(self, action: str, usual: Collection[str], window: range) -> list[Step]:
+        """Return the requests in a window that have a name which is not `usual`, each as the first step of that name."""
+        steps = []
+        for at_ns, exchange, details in self._named:
+            name = next((each for each in details.aliases if each not in usual), "")
+            if name and at_ns in window:
+                steps.append(Step(action, name, 1, exchange.sender, exchange.receiver, details, _list_places(exchange)))
+        return steps
 
     def _list_steps(self, call: PlannedOperation) -> list[tuple[int, Step]]:
         """Return the steps in the window of a call, each with the time at which a fault would strike."""

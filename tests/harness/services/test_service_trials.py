@@ -28,6 +28,7 @@ from upheld.harness.services.plans.trials import TRIALS_PER_RUN, list_trials
 from upheld.harness.shrinking.trials import keep_one_trial
 from upheld.harness.simulator.checks import check_plan
 from upheld.harness.simulator.run import run_plan
+from upheld.histories.errors import UsageError
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import History
 from upheld.histories.values import Map
@@ -35,6 +36,7 @@ from upheld.impl.node import MS, SECOND
 from upheld.services import DEFAULT_FAULTS
 
 FILE = Path(__file__).resolve().parent / "programs" / "tickets.py"
+LEASES = FILE.with_name("leases.py")
 ALL = ",".join(DEFAULT_FAULTS)
 STORE = Service(lambda _: None, lambda *_: None, actions="get,put", infrastructure="n1", targets="n2,n3", always=bool)
 
@@ -83,9 +85,10 @@ def test_another_action_is_a_rival_only_if_it_changes_the_subject():
     [
         pytest.param("crash", {}, {"crash"}, id="crash"),
         pytest.param("reset", {}, {"reply-lost"}, id="reset"),
-        pytest.param("pause", {}, {"reply-held"}, id="pause"),
+        pytest.param("pause", {}, {"reply-held", "long-stall"}, id="pause"),
+        pytest.param("delay", {}, {"reply-held"}, id="delay"),
         pytest.param("restart,partition,loss", {}, set(), id="others"),
-        pytest.param(ALL, {"never_crash": "n2"}, {"reply-lost", "reply-held"}, id="never_crash"),
+        pytest.param(ALL, {"never_crash": "n2"}, {"reply-lost", "reply-held", "long-stall"}, id="never_crash"),
     ],
 )
 def test_an_excluded_fault_is_left_out(profile, options, kinds):
@@ -106,9 +109,30 @@ def draw():
 
 
 def test_the_random_search_follows_the_trials(draw):
-    plans = [draw(number) for number in range(3)]
-    assert [len(each.faults) for each in plans[:2]] == [TRIALS_PER_RUN, len(trials()) - TRIALS_PER_RUN]
-    assert [each.style == STEPS for each in plans] == [True, True, False]
+    plans = [draw(number) for number in range(4)]
+    assert [len(each.faults) for each in plans[:3]] == [TRIALS_PER_RUN, 1, 4]
+    assert [each.style == STEPS for each in plans] == [True, True, True, False]
+
+
+def test_long_stalls_have_runs_of_their_own(draw):
+    assert [{each.stall_ns for each in draw(number).faults} for number in range(3)] == [{0}, {0}, {60 * SECOND}]
+
+
+@pytest.mark.parametrize(("profile", "kinds"), [(ALL, ["crash", "reply-lost"]), ("crash,reset", [])])
+def test_a_contended_step_gets_its_faults_only_if_a_reply_may_be_held(profile, kinds):
+    waiter = step("put", "RPUSH late", is_change=True)._replace(held_step=FOUND.steps[3])
+    runs = list_trials(STORE, FOUND._replace(steps=[*FOUND.steps, waiter]), profile)
+    assert [each.fault for run in runs for each in run if each.step == waiter] == kinds
+
+
+@pytest.mark.parametrize(("number", "stall_ns"), [(0, SECOND), (2, -1)], ids=["at a kill", "negative"])
+def test_an_invalid_stall_is_refused(draw, number, stall_ns):
+    plan = draw(number)
+    fault = msgspec.structs.replace(plan.faults[0], stall_ns=stall_ns)
+    with pytest.raises(UsageError, match="`stall_ns` must be positive"):
+        check_plan(
+            msgspec.structs.replace(plan, faults=(fault,)), _build(STORE, "store", f"{__file__}:STORE")["SYSTEM"]
+        )
 
 
 def test_a_call_shares_its_key_only_with_its_rival(draw):
@@ -164,7 +188,7 @@ def test_a_step_has_had_its_rival_call_only_if_each_rival_ran(monkeypatch, rival
         events.append(msgspec.structs.replace(call, process=2 * time + 1, action=rival))
     numbered = [msgspec.structs.replace(each, index=index) for index, each in enumerate(events)]
     uses = count_uses([step_evidence.STRUCK], SimpleNamespace(history=History.of_events(numbered), diagnostics=()))
-    monkeypatch.setattr(step_evidence, "list_trial_runs", lambda _: (FOUND, list_trials(STORE, FOUND, "pause")))
+    monkeypatch.setattr(step_evidence, "list_trial_runs", lambda _: (FOUND, list_trials(STORE, FOUND, "delay")))
     names = [each.name for each in step_evidence.step_entries(SimpleNamespace(trial_seeds=range(9)), uses)]
     assert f"5 steps: a rival call at {count} of 5" in names
 
@@ -222,8 +246,8 @@ def words(text):
     return " ".join(text.split())
 
 
-def place(marker):
-    lines = FILE.read_text().splitlines()
+def place(marker, file=FILE):
+    lines = file.read_text().splitlines()
     return next(number for number, line in enumerate(lines, 1) if line.endswith(f"# {marker}"))
 
 
@@ -251,10 +275,46 @@ def test_a_bug_is_shrunk_to_its_trial_and_replays(run, upheld, name, fault, call
 
 @pytest.mark.slow
 @pytest.mark.linux("runs simulated services")
+@pytest.mark.parametrize(
+    ("name", "marker", "fault", "faults"),
+    [
+        ("UNFENCED", "stall", "a long stall: the reply to GET /read/last-? is held up, and 60 s pass", 1),
+        ("REPEATS", "waiter", "the reply to POST /add/waits-?/? is lost", 2),
+    ],
+    ids=["an expired lease", "a contended step"],
+)
+def test_a_bug_behind_a_lock_is_shrunk_to_its_trial_and_replays(upheld, name, marker, fault, faults):
+    result = upheld("run", f"{LEASES}:{name}", "--executor", "inline", "--runs", "3")
+    assert result.status == 1
+    assert f"{place(marker, LEASES)} fault: {fault}" in words(result.out)
+    [path] = Path("runs").glob("leases-*/reference-*/plan.json")
+    assert read_plan(path).size == (2, faults)
+    replayed = upheld("replay", path)
+    assert (replayed.status, fault in words(replayed.out)) == (1, True)
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+@pytest.mark.parametrize(
+    ("name", "line"),
+    [
+        pytest.param("FENCED", "a long stall at 8 of 8", id="a lease with fencing"),
+        pytest.param("SIGNED", "a long stall at 6 of 6", id="the clocks of clients and properties"),
+        pytest.param("IDEMPOTENT", "no long stall was tried, since results_differ fails", id="an idempotency key"),
+        pytest.param("CACHE", "no long stall was tried, since the results contradict the model", id="a cached value"),
+    ],
+)
+def test_correct_code_whose_keys_expire_is_upheld(upheld, name, line):
+    result = upheld("run", f"{LEASES}:{name}", "--executor", "inline", "--runs", "3")
+    assert (result.status, line in words(result.out)) == (0, True), result.out
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
 @pytest.mark.parametrize(("name", "count"), [("SLOW", 3), ("TOO_SLOW", 0)])
 def test_a_rival_counts_only_if_the_held_reply_arrives_within_its_timeout(run, name, count):
-    output = words(run(name, "--runs", "2", "--accept", "all").out)
-    assert f"a rival call at {count} of 3" in output
+    output = words(run(name, "--runs", "3", "--accept", "all").out)
+    assert f"a rival call at {count} of 3, a long stall at {count} of 3" in output
     assert "raise --runs" not in output
     assert "other requests got only the random search: POST /heartbeat/set/?" in output
 
@@ -273,7 +333,9 @@ def test_a_pass_adds_up_the_steps_over_workers_and_a_resume(upheld):
     command = ["run", f"{FILE}:CORRECT", "--runs", "4", "--keep-going", "--results", "results.jsonl", "--accept", "all"]
     first = upheld(*command, "-j", "2")
     assert first.status == 0
-    assert "8 steps: a kill at 7 of 7, a lost reply at 6 of 6, a rival call at 6 of 6" in words(first.out)
+    assert "8 steps: a kill at 7 of 7, a lost reply at 6 of 6, a rival call at 6 of 6, a long stall at 6 of 6" in words(
+        first.out
+    )
 
     whole = Path("results.jsonl").read_text()
     Path("results.jsonl").write_text("".join(whole.splitlines(keepends=True)[:2]))
@@ -290,7 +352,7 @@ def test_a_pass_adds_up_the_steps_over_workers_and_a_resume(upheld):
 @pytest.mark.parametrize(
     ("steps_max", "line"),
     [
-        (steps.STEPS_MAX, "a rival call at 0 of 6; raise --runs for the rest no fault reached call: POST /seat-?"),
+        (steps.STEPS_MAX, "a long stall at 0 of 6; raise --runs for the rest no fault reached call: POST /seat-?"),
         (3, "only the random search ran: the calls have 6 steps, and the limit is 3"),
         (6, "other steps got only the random search: the calls have 8 steps, and the limit is 6"),
     ],
