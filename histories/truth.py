@@ -8,6 +8,8 @@ Each `__bool__` sets `__tracebackhide__`, so that pytest shows only the user's f
 
 from __future__ import annotations
 
+from .text import escape_lines
+
 
 class RefutedError(AssertionError, TypeError):
     """A refuted verdict or result was used in `assert`, `if` or `bool`. The message begins with the violation."""
@@ -26,6 +28,7 @@ def require_upheld(verdict: str, *details: str) -> bool:
     if verdict == "upheld":
         return True
     message = "\n".join([*filter(None, details), f"the result is {verdict}; to branch on it, compare its verdict"])
+    message = escape_lines(message)  # it quotes the user's values, and pytest prints it as it is
     if verdict == "refuted":
         raise RefutedError(message)
     raise UndecidedError(message)

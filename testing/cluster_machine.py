@@ -36,7 +36,7 @@ from ..harness.services.plans.faults import fault_kinds, has_power_loss, names_p
 from ..harness.shrinking.failure import find_move
 from ..harness.threads.hypothesis_api import StopTest, check_cluster_api, is_final_example
 from ..histories.errors import UsageError
-from ..histories.text import as_names
+from ..histories.text import as_names, escape_lines
 from ..histories.truth import UndecidedError
 from .causal_chain import cut_link, list_routes, needs_chain, run_chain
 from .cluster_search import ClusterSearch, current_search
@@ -219,7 +219,7 @@ class ClusterMachine(RuleBasedStateMachine):
             undecided = f"no call of {', '.join(sorted(refused))} succeeded in any example"
         if undecided:
             track(None)
-            raise UndecidedError(f"{cls.__name__} is undecided: {undecided}")
+            raise UndecidedError(f"{cls.__name__} is undecided: {escape_lines(undecided)}")
 
     def check_invariants(self, *arguments: Any, **keywords: Any) -> None:
         """Count the steps. Hypothesis calls this before the first step and after each one that returns."""

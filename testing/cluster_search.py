@@ -25,7 +25,8 @@ from ..harness.campaigns.source import describe_executables
 from ..harness.services.machines.host import sharing_servers
 from ..harness.shrinking.budget import EXECUTABLE_MACHINES, REPLAYS_MIN, SERVICE_MACHINES, WORK_MAX, WorkBudget
 from ..harness.threads.hypothesis_api import capture_reports, encode_example, is_final_example
-from ..histories.text import counted
+from ..histories.masking import redact
+from ..histories.text import counted, escape_lines
 
 __all__: list[str] = []
 
@@ -143,8 +144,9 @@ class ClusterSearch:
             return
         if not self.is_shrinking and hypothesis.Phase.shrink in self.settings.phases and not is_final_example():
             self.is_shrinking = True
+            failure = escape_lines(redact(f"{type(error).__name__}: {error}"))
             print(  # noqa: T201
-                f"An example failed after {counted(steps, 'step')}:\n{type(error).__name__}: {error}\nShrinking it.",
+                f"An example failed after {counted(steps, 'step')}:\n{failure}\nShrinking it.",
                 file=sys.stderr,
                 flush=True,
             )

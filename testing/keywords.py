@@ -195,4 +195,5 @@ def render_text(parts: Iterable[RenderableType]) -> str:
     with console.capture() as captured:
         console.print(Group(*parts))
     text = "\n".join(line.rstrip() for line in captured.get().splitlines())
-    return encodable(redact(text), sys.__stdout__)  # pytest reports there, and would escape the whole line
+    text = escape_lines(redact(text))
+    return encodable(text, sys.__stdout__)  # pytest reports there, and would escape the whole line

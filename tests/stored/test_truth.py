@@ -19,6 +19,7 @@ from upheld.checkers.exploration import Simulation, explore, invariant_verdict, 
 from upheld.checkers.verdict import verdict_name
 from upheld.claims.applicability import NotApplicable
 from upheld.claims.results import ClaimResult, ClaimResults, SystemResult
+from upheld.histories.truth import require_upheld
 from upheld.specs.protocols import action, invariant, rules_of
 from upheld.usercode.blame import is_programming_error
 from upheld.usercode.predicates import why_no_truth_value
@@ -225,3 +226,10 @@ def test_an_exploration_agrees_with_its_verdict(protocol: type, options: dict[st
 
 def test_a_simulation_without_a_counterexample_is_undecided() -> None:
     assert asserted(simulate(rules_of(Safe()), Simulation(runs=2, depth=5))) == "undecided"
+
+
+@pytest.mark.parametrize("verdict", ["refuted", "undecided"])
+def test_a_message_cannot_control_the_terminal(verdict):
+    with pytest.raises(TypeError) as raised:
+        require_upheld(verdict, "holds failed:\n  got \x1b[2J")
+    assert str(raised.value).startswith("holds failed:\n  got \\x1b[2J\n")
