@@ -6,10 +6,13 @@ import os
 import re
 import shlex
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import count, pairwise
 from typing import Final
+
+from .env_files import parse_env_file
+from .secret_positions import IN_TEXT, select_positions
 
 PASSWORD_VARIABLE: Final = "UPHELD_PASSWORD"  # noqa: S105  # the name of a variable
 """The variable that stands for a password which a command spells out. Further ones are numbered."""
@@ -22,8 +25,15 @@ _SECRET_NAME: Final = re.compile(
     | _(KEY|PASS|PWD|AUTH) _? \d* $
     """
 )
+_CERTAIN_NAME: Final = re.compile(
+    r"(?i)PASS|PWD|SECRET|CREDENTIAL|AUTH|TOKENS?_?\d*$|(API|ACCESS|PRIVATE|SIGNING|ENCRYPTION|MASTER)_?KEY"
+)
+"""The other secret names, such as ROUTING_KEY and TOKEN_ISSUER, may as well be those of settings."""
+
 _LOCATION_NAME: Final = re.compile(r"(?i)_(FILE|PATH|DIR|URL|ENDPOINT|NAME)$")
 _ORDINARY: Final = re.compile(r"[A-Z]?[a-z]{,12}|[\d.]{,20}")
+_PART_OF_NAME: Final = re.compile(r"(?:[A-Z]?[a-z]{1,12}(?:[A-Z][a-z]{1,12}){,2}|[A-Z]{,12})\d{,3}")
+_URL: Final = re.compile(r"""://[^/\s]*+([^\s?#"']*)""")
 _URL_PASSWORD: Final = re.compile(r'://[^/:@\s]*:([^/?#\s",]+)@')
 _OPTION: Final = re.compile(
     r"""(?ix)
@@ -35,13 +45,14 @@ _OPTION: Final = re.compile(
 _NOT_LITERAL: Final = ("-", "{", "$", "`", "***")
 """The beginnings of another option, a placeholder, a shell's substitution and a mask."""
 
-_SWITCH_VALUES: Final = frozenset({"0", "1", "no", "yes", "false", "true"})
+SWITCH_VALUES: Final = frozenset({"0", "1", "no", "yes", "false", "true"})
 """The values of an option such as ALLOW_EMPTY_PASSWORD."""
 
 type _Variables = tuple[tuple[str, str], ...]
 
 _in_commands: Final[list[str]] = []
 _on_machines: Final[dict[tuple[str, str], None]] = {}
+_names: Final[set[str]] = set()
 
 
 def note_command(command: str | Sequence[object]) -> None:
@@ -52,8 +63,23 @@ def note_command(command: str | Sequence[object]) -> None:
 
 def note_variable(name: str, value: str) -> None:
     """Count a variable that a simulated machine has set like one of this process, also after it is set again."""
-    if _is_secret_name(name) or any(_find_passwords(value)):
+    if _is_secret_name(name) or any(_find_passwords(value, name)):
         _on_machines[name, value] = None
+
+
+def note_env_file(text: str) -> None:
+    """Note the variables in the text of a `.env` file."""
+    for name, value in parse_env_file(text):
+        note_variable(name, value)
+
+
+def note_names(names: Iterable[str]) -> None:
+    """Keep these names of nodes and files readable, even if a password is a part of one."""
+    _names.update(names)
+
+
+def list_noted_names() -> frozenset[str]:
+    return frozenset(_names)
 
 
 def list_noted_variables() -> _Variables:
@@ -82,7 +108,7 @@ def _search(
         if value and _is_secret_name(name):
             secrets[unique] = value
     for name, value in variables.items():
-        for number, password in enumerate(_find_passwords(value), 1):
+        for number, password in enumerate(_find_passwords(value, name), 1):
             secrets[f"{name}.{number}"] = password
     names = (PASSWORD_VARIABLE if number == 1 else f"{PASSWORD_VARIABLE}_{number}" for number in count(1))
     for password in (*_find_in_words(arguments), *in_commands):
@@ -96,6 +122,17 @@ def is_ordinary(value: str) -> bool:
     return len(value) < LENGTH_MIN or bool(_ORDINARY.fullmatch(value)) or os.path.exists(value)  # noqa: PTH110  # accepts any name
 
 
+def is_name(value: str) -> bool:
+    """Return whether a value consists of words and small numbers, as `orders.created` and `worker-1` do."""
+    return all(map(_PART_OF_NAME.fullmatch, re.split(r"[._:/*#-]", value)))
+
+
+def is_setting(name: str, value: str) -> bool:
+    """Return whether a variable only looks like a secret. It is not masked, but a saved run may refer to it."""
+    variable = re.sub(r"\.value\d+$", "", name)
+    return _is_secret_name(variable) and not _CERTAIN_NAME.search(variable) and is_name(value)
+
+
 def _is_secret_name(name: str) -> bool:
     return name.isidentifier() and bool(_SECRET_NAME.search(name)) and not _LOCATION_NAME.search(name)
 
@@ -103,15 +140,35 @@ def _is_secret_name(name: str) -> bool:
 def _find_in_words(words: Sequence[str]) -> Iterator[str]:
     for word, following in pairwise([*words, ""]):
         is_option = re.fullmatch(r"-[\w-]+", word)
-        yield from _find_passwords(f"{word} {shlex.quote(following)}" if is_option else word)
+        yield from _find_passwords(f"{word} {_quote(following)}" if is_option else word)
+    yield from _find_by_position(" ".join(map(_quote, words)))  # what a short option means depends on the program
 
 
-def _find_passwords(text: str) -> Iterator[str]:
+def _quote(word: str) -> str:
+    """Quote a word in one piece. `shlex` would end the quotes at each apostrophe."""
+    return f'"{word}"' if "'" in word else shlex.quote(word)
+
+
+def _find_passwords(text: str, variable: str = "") -> Iterator[str]:
     found = _URL_PASSWORD.findall(text)
     for match in _OPTION.finditer(text):
         value = match["single"] or match["double"] or match["bare"]
         # A token may be that of a ring or a lock, so only its value tells.
         is_password = re.search(r"(?i)pass|pwd|auth", match["option"] or match["variable"])
-        if (is_password and value.lower() not in _SWITCH_VALUES) or not is_ordinary(value):
+        if (is_password and value.lower() not in SWITCH_VALUES) or not is_ordinary(value):
             found.append(value)
+    # Saved runs refer to these by number, so new kinds come last.
+    found += [each for each in _find_by_position(text) if each not in found]
+    for url in _URL.finditer(text):
+        if "hook" in f"{variable} {url[0]}".lower():  # whoever knows the path of a webhook may use it
+            found += [each for each in url[1].split("/") if not (each in found or is_ordinary(each) or is_name(each))]
     return (each for each in found if not each.startswith(_NOT_LITERAL))
+
+
+def _find_by_position(text: str) -> Iterator[str]:
+    content = text.encode(errors="surrogatepass")
+    for position in select_positions(content, IN_TEXT):
+        for spelling in position.pattern.findall(content):
+            value = spelling.decode(errors="surrogatepass")
+            if not value.startswith(_NOT_LITERAL) and value.lower() not in SWITCH_VALUES:
+                yield value

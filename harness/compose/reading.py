@@ -9,6 +9,7 @@ from typing import Any
 import msgspec
 
 from ...histories.errors import UsageError, advise
+from ...histories.secret_values import note_command, note_variable
 from ...usercode.ownership import display_path
 from ..commands.containers import Container, Project
 from ..commands.description import STAND_IN_COMMAND
@@ -83,6 +84,7 @@ def read_project(
 
     problems += [*check_shared_volumes(running), *check_host_names(hosts)]
     if problems:
+        _note_secrets(services)
         lines = [f"  {names}: {problem}" for names, problem in problems]
         advice = 'To leave a service out, give replace={"NAME": None}. A function in place of None stands in for it.'
         raise UsageError("\n".join([f"{display_path(files[0])} has services that cannot run:", *lines, advice]))
@@ -95,6 +97,15 @@ def read_project(
             host: name for name in left_out for host in (name, *_list_hosts(name, services)) if host not in taken
         },
     )
+
+
+def _note_secrets(services: Mapping[str, ServiceConfig]) -> None:
+    """Note the secrets that a refusal may quote."""
+    for service in services.values():
+        for name, value in service.get("environment", {}).items():
+            note_variable(name, value or "")
+        for command in (service.get("entrypoint"), service.get("command"), service.get("healthcheck", {}).get("test")):
+            note_command(command or ())
 
 
 def _require_services(file: Path, services: Collection[str], options: Mapping[str, Collection[str]]) -> None:

@@ -13,7 +13,7 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from ....histories.secret_values import note_command, note_variable
+from ....histories.secret_values import note_command, note_env_file, note_names, note_variable
 from ....usercode.derived import DERIVED, RECEIVED, Derived
 from ....usercode.shell_variables import record_variables
 from ...commands.console_scripts import SCRIPTS
@@ -57,7 +57,13 @@ def resolve_project(caller: Path, files: Sequence[Path], arguments: Mapping[str,
     if key in RECEIVED:
         return _noting_secrets(_restore(DERIVED[key], here))
 
-    project = _noting_secrets(read_project(files, **arguments))  # first, so that no secret of the shell is recorded
+    note_names([str(caller)])
+    try:
+        project = _noting_secrets(read_project(files, **arguments))  # first, so that no secret of the shell is recorded
+    finally:
+        # Compose may put a variable of an env file anywhere, also in a refusal.
+        for text in read_inputs([file for file in files if file.is_file()]):
+            note_env_file(text)
     DERIVED[key] = _derive(project, here, files[0].parent, _find_variables(files, request))
     return project
 
@@ -111,6 +117,7 @@ def _convert_paths(project: Project, convert: Callable[[str], str]) -> Project:
 
 
 def _noting_secrets(project: Project) -> Project:
+    note_names(project.containers)
     for container in project.containers.values():
         note_command(container.words)
         for name, value in container.environment.items():

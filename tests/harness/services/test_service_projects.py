@@ -16,10 +16,11 @@ from upheld.harness.campaigns.executors.contract import Job
 from upheld.harness.campaigns.source import find_shell_variables, load_user_code
 from upheld.harness.compose import reading
 from upheld.harness.consent import ConsentError
-from upheld.harness.plan import Expectation, Plan, write_plan
+from upheld.harness.plan import Expectation, Plan, read_plan, write_plan
 from upheld.harness.world import ReplayOptions
 from upheld.histories import secret_values
 from upheld.histories.errors import UsageError
+from upheld.histories.masking import redact
 from upheld.usercode.derived import DERIVED
 from upheld.usercode.loading import import_code
 
@@ -103,6 +104,31 @@ def test_the_variables_that_compose_reads_are_saved_without_secrets(tmp_path, mo
         "SHOP_MODE": "wild",
         "SHOP_WORD": "***",
     }
+
+
+@pytest.mark.slow
+def test_a_replay_finds_its_secrets_in_the_project(tmp_path, monkeypatch):
+    test = write_project(tmp_path / "shop", **{"node.env": "MAIL_TOKEN=made-up-7731\n"})
+    monkeypatch.setenv("SHOP_WORD", "tr0ub4dor-3")
+    plan = tmp_path / "plan.json"
+
+    def replay(text):
+        plan.write_bytes(write_plan(Plan(system="shop-test-service", module=f"{test}:SERVICE", workload=text)))
+        open_plan_registry(plan, ReplayOptions(store=tmp_path))
+        return read_plan(plan).workload
+
+    assert replay("***$DB_PASSWORD*** ***$MAIL_TOKEN***") == "tr0ub4dor-3 made-up-7731"
+    with pytest.raises(UsageError, match="set OTHER_TOKEN"):
+        replay("***$OTHER_TOKEN***")
+
+
+def test_a_refusal_quotes_no_secret(tmp_path, monkeypatch):
+    check = {"test": ["CMD-SHELL", "probe made-up-7731 made-up-7732 | grep up"]}
+    api = {"image": "python", "command": ["python"], "healthcheck": check, "environment": {"A_TOKEN": "made-up-7731"}}
+    monkeypatch.setattr(reading, "ask_compose", lambda *_: json.dumps({"services": {"api": api}}))
+    with pytest.raises(UsageError) as refusal:
+        import_code(write_project(tmp_path, **{".env": "B_TOKEN=made-up-7732 # a comment\n"}))
+    assert "probe ***$A_TOKEN*** ***$B_TOKEN*** | grep up" in redact(str(refusal.value))
 
 
 @pytest.mark.slow

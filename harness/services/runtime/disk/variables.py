@@ -7,15 +7,13 @@ import re
 from contextlib import suppress
 from typing import Final
 
+from .....histories.env_files import parse_env_file
 from ..core import originals
 from ..core.audit import on_event
 from ..core.link import LINK
 
 ENV_FILE: Final = re.compile(r"(?:^|/)\.env\.[\w.]+$|\.env$")
 ENV_FILE_MAX_BYTES: Final = 1 << 20
-ASSIGNMENT: Final = re.compile(
-    rb"""(?m)^[ \t]*(?:export )?(\w+)[ \t]*=[ \t]*(?:"([^"]*)"|'([^']*)'|(.*?)(?:[ \t]+#.*)?[ \t\r]*$)"""
-)
 
 
 def report_env_file(path: str, descriptor: int) -> None:
@@ -23,11 +21,11 @@ def report_env_file(path: str, descriptor: int) -> None:
     if not ENV_FILE.search(path):
         return
     with suppress(OSError):  # it may be open only for writing
-        for name, *spellings in ASSIGNMENT.findall(originals.pread(descriptor, ENV_FILE_MAX_BYTES, 0)):
-            _report(name, b"".join(spellings))
+        for name, value in parse_env_file(os.fsdecode(originals.pread(descriptor, ENV_FILE_MAX_BYTES, 0))):
+            _report(name, value)
 
 
-def _report(name: bytes, value: bytes) -> None:
+def _report(name: str | bytes, value: str | bytes) -> None:
     if LINK.name:
         LINK.emit("variable", os.fsdecode(name), os.fsdecode(value))
 
