@@ -20,7 +20,7 @@ START_SPREAD_NS: Final = SECOND // 5
 """Nodes that wait for the same ones start within this time of each other."""
 
 REPEATING_MIN_NS: Final = 4 * SECOND
-"""A node may exit in the same way for this long after the others are ready. A database listens before it serves."""
+"""A node that hears from no other machine may exit in the same way for this long after the others are ready."""
 
 
 class _Process(NamedTuple):
@@ -75,6 +75,7 @@ def find_stuck(evidence: Evidence, patience_ns: int) -> str:
 
     Such a node has served nothing, and keeps exiting at once, at the same place and with the same files. It may only be
     waiting for a peer, so it must go on like that after the others are ready, unless no peer can be the cause.
+    A node that talks to a peer is never stuck: a database may listen, and still refuse for as long as it recovers.
     `patience_ns` is the least time for which it must do so, in case it waits for a timeout.
     """
     served = {each.node for each in evidence.history.operations if each.outcome is Kind.OK}
@@ -88,7 +89,8 @@ def find_stuck(evidence: Evidence, patience_ns: int) -> str:
         elif all(each.is_isolated for each in repeated):
             wait_ns = max(patience_ns, REPEATING_MIN_NS)
         else:
-            dependent[node] = repeated
+            if not repeated[0].exit.has_heard:
+                dependent[node] = repeated
             continue
         if repeated[-1].ended_ns - repeated[0].ended_ns >= wait_ns:
             return node

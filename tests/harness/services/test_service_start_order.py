@@ -194,6 +194,14 @@ def test_a_node_may_do_without_a_service_that_was_left_out(start):
 
 
 @pytest.mark.parametrize("options", ["", "prepare_once=True"])
+def test_a_node_may_exit_while_its_database_refuses(start, options):
+    db = """db=runs('serve(lambda age: b"ok" if age > 6 else b"")', ports=(80,))"""
+    api = """api=runs('serve() if send("db", " ") else sys.exit(1)', ports=(80,), after=("db",))"""
+    with start(db, api, options=options) as cluster:
+        assert cluster.call("get", "x") in {"", "ok"}  # after the preparation, the database starts again
+
+
+@pytest.mark.parametrize("options", ["", "prepare_once=True"])
 def test_a_node_that_keeps_exiting_after_its_dependencies_is_reported_soon(start, monkeypatch, options):
     runs = []
     run = Simulator.run
@@ -201,7 +209,7 @@ def test_a_node_that_keeps_exiting_after_its_dependencies_is_reported_soon(start
     message = error_of(
         start,
         "proxy=runs('serve()', after=('api',))",
-        """api=runs('send("db", " "); sys.exit(1)', ports=(80,), after=("db",))""",
+        """api=runs('socket.create_server(("", 81)); sys.exit(1)', ports=(80,), after=("db",))""",
         "worker=runs('')",
         DB,
         options=options,
