@@ -7,7 +7,7 @@ from typing import Final
 
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
-from ...harness.services.diagnostics import ASSERTION_VANISHED, PRINTED_ASSERTION, UNDECODED, machine_of
+from ...harness.services.diagnostics import ABORTED, ASSERTION_VANISHED, PRINTED_ASSERTION, UNDECODED, machine_of
 from ...harness.services.processes.debugging import format_time
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
@@ -33,7 +33,7 @@ def check_no_mistakes(evidence: Evidence) -> Verdict:
 
 
 def survived_assertions(evidence: Evidence) -> Iterator[CoverageEntry]:
-    """Yield an entry for each failed assertion that may have been expected. It withholds a pass unless accepted."""
+    """Yield an entry for each assertion or abort that may have been expected. It withholds a pass unless accepted."""
     lines = {note.facts[0] for note in evidence.diagnostics if note.kind == ASSERTION_VANISHED}
     names = {f"an assertion failed at {line}, and C code or a context manager caught it" for line in lines}
     for name in sorted({*names, *_describe_printed_assertions(evidence)}):
@@ -41,7 +41,7 @@ def survived_assertions(evidence: Evidence) -> Iterator[CoverageEntry]:
 
 
 def check_printed_assertions(evidence: Evidence) -> Undecided | None:
-    """Return Undecided if an executable survived a failed assertion. This is for a run outside a campaign."""
+    """Return Undecided if a server survived a failed assertion, or aborted. This is for a run outside a campaign."""
     reason = next(_describe_printed_assertions(evidence), None)
     return None if reason is None else Undecided(reason, checker=ASSERTIONS)
 
@@ -52,6 +52,9 @@ def _describe_printed_assertions(evidence: Evidence) -> Iterator[str]:
     for _, error in evidence.raised:
         if error.type == PRINTED_ASSERTION and error.message not in fatal and error.node not in damaged:
             yield f"{error.location} continued after printing: {error.message}"
+    for note in evidence.diagnostics:
+        if note.kind == ABORTED:
+            yield f"no network error explains the {note.facts[0]}"
 
 
 def unless_garbled(verdict: Verdict, evidence: Evidence) -> Verdict:

@@ -46,6 +46,9 @@ CONNECTED: Final = "connected"
 ASSERTION_VANISHED: Final = "assertion-vanished"
 """The fact is the line of a failed assertion that something other than an `except` clause caught, such as C code."""
 
+ABORTED: Final = "aborted"
+"""The fact is the site of an abort or a panic that no network error explains."""
+
 PRINTED_ASSERTION: Final = "assertion"
 """The type of the error for a failed assertion that an executable has printed."""
 

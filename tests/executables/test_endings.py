@@ -132,7 +132,7 @@ def test_an_assertion_that_the_server_survives_withholds_the_pass(run, requests)
     evidence = run(*requests).evidence
     assert find_violation(evidence) is None
     assert [error.message for _, error in evidence.raised if error.is_handled] == ["assertion failed: a < b"]
-    (entry,) = survived_assertions(evidence)
+    entry = next(survived_assertions(evidence))
     assert (entry.code, entry.name) == (VANISHED, "failing continued after printing: assertion failed: a < b")
 
 
@@ -183,6 +183,62 @@ def test_a_deliberate_end_is_listed_and_the_server_restarts(run, action, site):
     assert "after printing: performing" in error.message
     assert not error.is_failure
     assert results(result)[-1] == "0"
+
+
+def test_a_memory_error_that_glibc_detects_refutes_even_after_a_network_error(run):
+    lines = find_violation(run("refused double-free").evidence).explanation
+    assert lines[0].startswith("A runtime error ended the server on n1")
+    assert lines[1].startswith("  SIGABRT at failing: free(): double free")
+
+
+@pytest.mark.parametrize(
+    ("line", "is_refuted"),
+    [
+        ("panic: runtime error: index out of range [1] with length 0", True),
+        ("fatal error: concurrent map writes", True),
+        ("fatal error: no such option", False),
+        ("malloc(): Invalid argument", False),
+    ],
+)
+def test_an_exit_refutes_after_the_report_of_a_runtime_error(run, line, is_refuted):
+    evidence = run(f"say {line}").evidence
+    assert (find_violation(evidence) is not None) == is_refuted
+    assert is_refuted or not list(survived_assertions(evidence))
+
+
+@pytest.mark.parametrize(
+    ("requests", "site"),
+    [
+        pytest.param(["abort"], "SIGABRT at failing", id="abort"),
+        pytest.param(["child abort"], "SIGABRT at failing", id="abort of a child"),
+        pytest.param(["refused abort"], "", id="abort after a refused connection"),
+        pytest.param(["refused sleep abort"], "", id="abort after a refused connection and a sleep"),
+        pytest.param(["refused poll abort"], "SIGABRT at failing", id="abort after further input"),
+        pytest.param(["refused nothing", "abort"], "SIGABRT at failing", id="error of another thread"),
+        pytest.param(["eof abort"], "SIGABRT at failing", id="end of a stream without a fault"),
+        pytest.param(["panic exit 101"], "panic at log.rs:15", id="panic"),
+        pytest.param(["panic nothing"], "panic at log.rs:15", id="survived panic"),
+        pytest.param(["panic abort"], "panic at log.rs:15", id="panic that aborts"),
+        pytest.param(["refused panic exit 101"], "", id="panic after a refused connection"),
+        pytest.param(
+            ["refused panic nothing", "panic nothing"], "panic at log.rs:15", id="only the first is explained"
+        ),
+        pytest.param(["say panic: connection reset by peer"], "panic at failing", id="a message explains nothing"),
+        pytest.param(["exit 101"], "", id="exit"),
+    ],
+)
+def test_an_abort_or_a_panic_withholds_the_pass_unless_a_network_error_explains_it(run, requests, site):
+    evidence = run(*requests).evidence
+    assert find_violation(evidence) is None
+    expected = [f"no network error explains the {site}"] if site else []
+    assert [each.name for each in survived_assertions(evidence)] == expected
+
+
+def test_the_end_of_a_stream_explains_an_abort_after_a_fault(run):
+    crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND * 3 // 2, undo_after_ns=0)
+    evidence = run("nothing", "eof abort", faults=(crash,)).evidence
+    assert [error.site for _, error in evidence.raised] == ["SIGABRT at failing"]
+    assert not list(survived_assertions(evidence))
 
 
 def test_aborts_at_each_start_are_a_crash_loop(run):

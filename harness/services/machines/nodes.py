@@ -37,6 +37,7 @@ from ...simulator.node_incarnation import NodeIncarnation
 from ...simulator.routes import CLIENT_ADDRESS
 from .. import channel
 from ..diagnostics import (
+    ABORTED,
     ASSERTION_VANISHED,
     ATTEMPTED,
     EXITED,
@@ -108,6 +109,7 @@ class ServiceNode:
         self.process: MachineProcess | None = None
         self.exit_status: int | None = None
         self._is_restarted = False
+        self._ends_in_library = False
         self.debug: DebugSession | None = None
         self._wake_ns: int | None = None
         self._woken_ns = self._heard_ns = 0
@@ -129,6 +131,8 @@ class ServiceNode:
             "exit_status": partial(setattr, self, "exit_status"),
             "crashed": self._on_ended,
             "raised": self._record_error,
+            "aborted": self._on_aborted,
+            "ends_in_library": partial(setattr, self, "_ends_in_library"),
             "attempted": partial(self.diagnose, ATTEMPTED),
             "missing_call": partial(self.diagnose, MISSING_CALL),
             "invariant_called": partial(self.diagnose, INVARIANT_CALLED),
@@ -447,6 +451,18 @@ class ServiceNode:
         else:
             self._crash(kind, *fields)
 
+    @property
+    def _has_fault_occurred(self) -> bool:
+        kernel = self.out.kernel
+        return bool(kernel.active_faults or kernel.fired)  # a pause fires only when it ends
+
+    def _on_aborted(self, site: str, network_error: str) -> None:
+        # Connections also end without faults, but a peer that is starting may close them before it replies.
+        is_disturbed = self._has_fault_occurred or self.is_starting
+        is_explained = network_error == "failed" or (network_error and is_disturbed)
+        if not (is_explained or self._has_sigterm or self.folder.is_damaged):
+            self.diagnose(ABORTED, site)
+
     def _crash(self, *fields: Any) -> NoReturn:
         if self._is_isolated:
             self.diagnose(ISOLATED_EXIT)
@@ -464,7 +480,9 @@ class ServiceNode:
             error = replace(error, violates="", details=())
         # After a restart, the cause is usually what a crash left in the files. The checker decides whether it recovers.
         # An exception during a shutdown is only listed too, since the process was to end anyway.
-        if self._is_restarted or self._has_sigterm:
+        # A library may react to a fault with any exception, and the user cannot fix its code.
+        is_librarys = self._ends_in_library and self.name in self.context.peers and self._has_fault_occurred
+        if self._is_restarted or self._has_sigterm or is_librarys:
             error = replace(error, is_programming_error=False)
         return ReportedError(error)
 

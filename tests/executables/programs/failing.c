@@ -66,6 +66,26 @@ static long perform(const char *line) {
     ON("jump") siglongjmp(recovery, 1);
     ON("recovered") return perform(sigsetjmp(recovery, 1) ? rest : "caught jump");
     ON("abort") abort();
+    ON("double-free") {
+        char *volatile buffer = malloc(40);
+        free(buffer);
+        free(buffer);
+    }
+    // Rust 1.100 prints a panic in this way.
+    ON("panic") return fputs("\nthread 'main' (7) panicked at src/log.rs:15:9:\nno entries\n", stderr), perform(rest);
+    ON("say") return puts(rest), exit(2), 0;
+    ON("refused") {
+        struct sockaddr_in closed = {AF_INET, htons(1), {htonl(INADDR_LOOPBACK)}};
+        connect(socket(AF_INET, SOCK_STREAM, 0), (struct sockaddr *)&closed, sizeof closed);
+        return perform(rest);
+    }
+    ON("eof") {
+        int pair[2];
+        socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
+        close(pair[1]);
+        read(pair[0], action, 1);
+        return perform(rest);
+    }
     ON("assert") assert(zero == 1);
     ON("redirect") return freopen("errors.log", "w", stderr), setbuf(stderr, 0), perform(rest);
     ON("reported-assert") return signal(SIGABRT, report_and_raise), perform("assert");

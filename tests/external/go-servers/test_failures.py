@@ -4,9 +4,10 @@ import pytest
 from step_scripts import SECOND, assert_observed, line_of, results
 
 from upheld import UsageError
-from upheld.claims.services.exceptions import find_violation
+from upheld.claims.services.exceptions import find_violation, survived_assertions
 from upheld.claims.services.recovery import find_crash_loop
 from upheld.harness.plan import Phases
+from upheld.harness.services.description.stub import STUB
 from upheld.harness.services.diagnostics import WAITING, describe_waiting
 from upheld.harness.services.processes import watchdog
 
@@ -67,6 +68,29 @@ def test_a_deliberate_exit_is_restarted(scripted, step, site, message):
     assert error.message.endswith(message)
     assert results(run)[1] == ("x",)
     assert find_crash_loop(run.evidence) is None
+
+
+@pytest.mark.parametrize("service", ["GO", "GO_EXECUTABLE"])
+@pytest.mark.parametrize(
+    ("scripts", "is_withheld"),
+    [
+        pytest.param(["panic"], True, id="panic"),
+        pytest.param(["fatal"], False, id="exit"),
+        pytest.param(["must-dial n2:1"], False, id="refused connection of another goroutine"),
+        pytest.param(["dial a tcp n2:1", "panic"], True, id="error of an earlier request"),
+    ],
+)
+def test_a_panic_withholds_the_pass_unless_a_network_error_explains_it(
+    scripted, request, service, scripts, is_withheld
+):
+    if service == "GO_EXECUTABLE":
+        if not STUB.exists():
+            pytest.skip("upheld was installed without the stub")
+        request.getfixturevalue("prebuilt")
+    run = scripted.run(*scripts, "hostname", service=service, nodes=2)  # a deferred call ends the request early
+    assert run.errors
+    assert find_violation(run.evidence) is None
+    assert any(survived_assertions(run.evidence)) == is_withheld
 
 
 def test_a_panic_that_the_library_passes_on_stays_deliberate(scripted):

@@ -195,6 +195,14 @@ def report_handled() -> None:
         LINK.emit("raised", *describe(error), occasion, {"is_handled": True})
 
 
+def _is_from_library(error: BaseException) -> bool:
+    """Return whether the innermost line of an exception outside the standard library is in an installed package."""
+    frames = (frame for frame, _ in walk_tb(error.__traceback__))
+    files = [each.f_code.co_filename for each in frames if not is_standard(str(each.f_globals.get("__name__")))]
+    innermost = next((file for file in reversed(files) if not file.startswith("<")), "")
+    return is_library_file(innermost)
+
+
 def crash(error: BaseException, occasion: str, *, is_serving: bool = False) -> NoReturn:
     """End the process because of an exception. An I/O error or one of the user's own classes is an ordinary crash.
 
@@ -206,6 +214,7 @@ def crash(error: BaseException, occasion: str, *, is_serving: bool = False) -> N
         LINK.emit("exit_status", int(error.code or 0))
     if not report_assertion(error, occasion):
         LINK.on_exception(error)
+        LINK.emit("ends_in_library", _is_from_library(error))
     elif is_serving:
         LINK.end("crashed", *describe(error), occasion)
     is_pythons = isinstance(error, Exception) and is_standard(type(error).__module__)

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 from ..core.link import LINK
 from ..linux.descriptors import OpenFile
+from ..linux.network_errors import NetworkError
 from ..linux.process import PROCESS, Blocked, Connection
 from ..linux.resources import Resources
 from ..linux.system import USER_ID
@@ -67,6 +68,7 @@ class Process:
         failure: The exit code with which it has failed, and the program to blame. Until it ends, this is the failure
             of the last child that it has waited for and that had one. None if there is no such failure.
         assertion: The message of a failed assertion that it has printed since any thread last asked for input, or "".
+        has_panicked: Whether a thread has printed a panic since then.
     """
 
     def __init__(self, number: int, connection: Connection, resources: Resources) -> None:
@@ -86,6 +88,7 @@ class Process:
         self.parent_death_signal = 0
         self.failure: Failure | None = None
         self.assertion = ""
+        self.has_panicked = False
 
 
 class Fault(NamedTuple):
@@ -113,7 +116,10 @@ class Thread:
         signal_stack: The addresses of its alternate stack.
         fault: The outermost fault whose handler it has not left, or None.
         unfinished_line: What it has printed since its last newline.
+        panic_heading: The last line that it has printed, if the message of a panic follows it, or "".
         assertion: The message of a failed assertion that it has printed since it last asked for input, or "".
+        runtime_error: The same for a detected memory error, or a failed check of Go or Rust.
+        network_error: What its calls on sockets have met since then.
         id_address: The futex that is cleared when it ends, or 0.
         robust_list: The address of the list of robust mutexes that it holds, or 0.
         affinity, policy: What it has told the scheduler, which ignores them.
@@ -140,11 +146,27 @@ class Thread:
         self.signal_stack = range(0)
         self.fault: Fault | None = None
         self.unfinished_line = b""
+        self.panic_heading = ""
         self.assertion = ""
+        self.runtime_error = ""
+        self.network_error: NetworkError = ""
         self.id_address = 0
         self.robust_list = 0
         self.affinity = -1
         self.policy = 0
+
+    @property
+    def has_reason_to_end(self) -> bool:
+        process = self.process
+        return bool(
+            self.assertion or self.runtime_error or self.network_error or process.assertion or process.has_panicked
+        )
+
+    def forget_reasons_to_end(self) -> None:
+        """Note that it takes further input, so nothing before this explains its end."""
+        self.assertion = self.process.assertion = self.runtime_error = ""
+        self.network_error = ""
+        self.process.has_panicked = False
 
     def hold_file(self, file: OpenFile) -> None:
         if not self.held_file:  # a call may wait several times

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -45,6 +46,14 @@ var failureSteps = map[string]any{
 			go relay("n2:7000", "increment")
 			time.Sleep(5 * time.Millisecond)
 		}
+	},
+	"must-dial": func(to string) {
+		failure := make(chan error)
+		go func() {
+			_, err := net.Dial("tcp", to)
+			failure <- err
+		}()
+		check(<-failure)
 	},
 	"nil":      dereference,
 	"deadlock": deadlock,
