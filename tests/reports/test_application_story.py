@@ -169,3 +169,35 @@ def test_a_close_that_overtakes_the_reply_does_not_lose_it():
     run.note(late.node, late.kind, *late.facts)
     trace = Trace([note for note in run.notes if note.kind != SITE], nodes=("n1", "n2"))
     assert [each.fate for each in read_exchanges(trace, find_transfers(trace), [])] == ["answered"]
+
+
+GET = b"GET /orders HTTP/1.1\r\n\r\n"
+EMPTY = b"HTTP/1.1 204 No Content\r\n\r\n"
+
+
+@pytest.mark.parametrize(
+    ("turns", "protocols"),
+    [
+        pytest.param([(GET, b"HTTP/1.1 101 Go\r\n\r\n"), (b"5", b"ok"), (GET, EMPTY)], ["http", "", ""], id="upgrade"),
+        pytest.param(
+            [(b"CONNECT a:1 HTTP/1.1\r\n\r\n", b"HTTP/1.1 200 OK\r\n\r\n"), (b"\x16", b"\x16")],
+            ["http", ""],
+            id="tunnel",
+        ),
+        pytest.param([(GET, EMPTY), (GET, b"what?\n")], ["http", ""], id="unknown reply"),
+        pytest.param(
+            [(b"*1\r\n$4\r\nPING\r\n", b"+PONG\r\n"), (b"DEL a\r\n", b":1\r\n")], ["resp", ""], id="inline command"
+        ),
+        pytest.param(
+            [(b"\0\0\0\x08\x04\xd2\x16/", b"S"), (b"\x16\3\1" * 9, b"\x16")], ["", ""], id="encrypted PostgreSQL"
+        ),
+        pytest.param([(b"hello", b"hello")], [""], id="no line"),
+    ],
+)
+def test_traffic_that_cannot_be_decoded_is_kept_without_a_protocol(turns, protocols):
+    run = Run()
+    for request, reply in turns:
+        run.send("n2", "data", request)
+        run.send("n1", "data", reply)
+    trace = Trace(run.notes, nodes=("n1", "n2"))
+    assert [each.protocol for each in read_exchanges(trace, find_transfers(trace), [])] == protocols

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from . import http, resp
+from . import http, resp, sql
 from .messages import Message
 from .pairing import SQLITE, Exchange
 
@@ -35,10 +35,9 @@ EMPTY_HTTP: Final = re.compile(r"204|4\d\d")
 REDIS_SCRIPT: Final = re.compile(r"(?i)EVAL\w* (?:'.*?'|\S+) (?:0\b|\d+ (\S+))")
 REDIS_SETUP: Final = frozenset({"MULTI", "UNWATCH", "SCRIPT", "PING"})
 
-SQL_NOISE: Final = re.compile(r"'[^']*'|/\*.*?\*/|\"")
-SQL_TABLE: Final = re.compile(r"(?i)(?<!FOR )(?<!DO )(?<!KEY )\b(?:FROM|INTO|UPDATE|JOIN) ([\w.]+)(\()?")
+SQL_TABLE: Final = re.compile(r"(?i)(?<!FOR )(?<!DO )(?<!KEY )\b(?:FROM|INTO|UPDATE|JOIN) ([\w.]+)")
 SQL_FUNCTION: Final = re.compile(r"([\w.]+)\(")
-SQL_SETUP: Final = re.compile(r"(?i)(?:SET|SHOW|SAVEPOINT|RELEASE|ROLLBACK TO|DEALLOCATE|DISCARD|PRAGMA|SELECT \d+$)\b")
+SQL_TWO_PHASE: Final = re.compile(r"(?i)PREPARE TRANSACTION$|(?:COMMIT|ROLLBACK) PREPARED")
 
 
 class StepName(NamedTuple):
@@ -68,7 +67,7 @@ class StepNamer:
 
     def __init__(self, protocol: str) -> None:
         self._protocol = protocol
-        self._is_in_transaction = False
+        self._has_begun = False  # of SQLite alone, whose replies do not say whether a transaction is open
         self._uncommitted: list[StepName] = []
 
     def name(self, requests: Sequence[Message], replies: Sequence[Message]) -> StepName | None:
@@ -77,7 +76,7 @@ class StepNamer:
         for request, reply in zip(requests, replies, strict=True):
             # A client repeats a script that Redis does not know yet, and only the repetition is the step.
             if not (request.is_handshake or reply.text.startswith("NOSCRIPT")):
-                parts += self._name_parts(request, has_data=not self._is_empty(reply))
+                parts += self._name_parts(request, reply)
         if not parts:
             return None
         return StepName(
@@ -91,11 +90,14 @@ class StepNamer:
     def _is_empty(self, reply: Message) -> bool:
         return bool(EMPTY_HTTP.match(reply.text) if self._protocol == http.NAME else EMPTY.fullmatch(reply.text))
 
-    def _name_parts(self, request: Message, *, has_data: bool) -> Iterator[StepName]:
+    def _name_parts(self, request: Message, reply: Message) -> Iterator[StepName]:
+        has_data = not self._is_empty(reply)
         if self._protocol not in {http.NAME, resp.NAME}:
-            for statement in SQL_NOISE.sub("", request.text).split(";"):
-                if part := self._name_statement(statement.strip(), has_data=has_data):
+            for statement in sql.split(request.source or request.text):
+                if part := self._name_statement(statement, reply, has_data=has_data):
                     yield part
+            if self._protocol != SQLITE and not reply.is_in_transaction:
+                self._uncommitted = []
             return
         verb, target, *_ = *request.text.split(" ", 2), ""
         verb = verb.upper()
@@ -111,34 +113,43 @@ class StepNamer:
             is_change = not request.is_read
             yield StepName(f"{verb} {target}".strip(), frozenset([subject]), is_change, is_change, has_data)
 
-    def _name_statement(self, statement: str, *, has_data: bool) -> StepName | None:
+    def _name_statement(self, statement: str, reply: Message, *, has_data: bool) -> StepName | None:
         first_word = re.search(r"\w+", statement)
-        if first_word is None or SQL_SETUP.match(statement):
+        if first_word is None or sql.SETUP.match(statement):
             return None
         verb = first_word[0].upper()
-        if verb in {"BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT"}:
+        if phase := SQL_TWO_PHASE.match(statement):
+            return _name_commit(self._uncommitted)._replace(text=phase[0].upper())
+        if verb in {"BEGIN", "START"}:
+            if self._protocol == SQLITE:
+                self._has_begun = True
+                self._uncommitted = []
+            return None
+        if verb in {"COMMIT", "END", "ROLLBACK", "ABORT"}:
             changes = self._uncommitted
-            self._uncommitted = []
-            self._is_in_transaction = verb in {"BEGIN", "START"}
+            if not reply.is_error:  # otherwise it may not have run
+                self._has_begun = False
+                self._uncommitted = []
             return _name_commit(changes) if changes and verb in {"COMMIT", "END"} else None
 
-        tables = SQL_TABLE.findall(statement)
-        subjects = [ID.sub("?", name) for name, _ in tables]
-        is_change = verb != "SELECT" or not tables or any(bracket for _, bracket in tables)  # a function may write
-        if not tables:
+        subjects = [ID.sub("?", name) for name in SQL_TABLE.findall(statement)]
+        if not subjects:
             subjects = [f"{name}()" for name in SQL_FUNCTION.findall(statement)[:1]]
-        is_visible = is_change and not self._is_in_transaction
+        is_change = not sql.is_read(statement)
+        is_visible = is_change and not (reply.is_in_transaction or self._has_begun)
         step = StepName(" ".join([verb, *subjects[:1]]), frozenset(subjects), is_change, is_visible, has_data)
         # Before these verbs, Python begins a transaction of SQLite without a statement.
-        may_begin = self._protocol == SQLITE and verb in {"INSERT", "UPDATE", "DELETE", "REPLACE"}
-        if is_change and (self._is_in_transaction or may_begin):
+        may_begin = verb in {"INSERT", "UPDATE", "DELETE", "REPLACE"}
+        if is_change and (self._protocol != SQLITE or self._has_begun or may_begin):
             self._uncommitted.append(step)
         return step
 
 
 def _name_commit(changes: Sequence[StepName]) -> StepName:
     """Name a commit after its first change, so that a fault which waits for it ignores the commits of a poller."""
-    first = next((each for each in changes if each.has_data), None)
+    found = [each for each in changes if each.has_data]
+    certain = [each for each in found if not each.text.startswith("SELECT")]  # a poller's query may call a function
+    first = next(iter(certain or found), None)
     text = f"COMMIT of {first.text}" if first else "COMMIT"
     subjects = frozenset(subject for each in changes for subject in each.subjects)
     return StepName(text, subjects, is_change=True, is_visible=True)

@@ -12,10 +12,9 @@ from typing import Final, Literal, TypeAlias
 from ....histories.trace import RESET, Trace
 from ..sites import Site
 from . import http, postgres, resp, sql
-from .messages import Decoder, Message
+from .messages import Message, Stream
 from .transfers import Transfer
 
-DECODERS: Final[tuple[Decoder, ...]] = (http, resp, postgres)
 SQLITE: Final = "sqlite"
 
 LATE_NS: Final = 50_000_000
@@ -30,7 +29,7 @@ class Exchange:
 
     Attributes:
         receiver, connection: "" and 0 for a statement of SQLite.
-        protocol: The name of its decoder, or "" if it has none, in which case it has no texts either.
+        protocol: The name of its decoder, or "" if it could not be decoded, in which case it has no texts either.
         sent, arrived: The positions in the trace at which the end of the request was sent, and arrived.
         replied, received: Those at which the reply was sent, and arrived: its first late or lost part, or else its start.
         ended: That at which its connection ended, if the reply was not read by then.
@@ -65,6 +64,15 @@ class Exchange:
     @property
     def is_read(self) -> bool:
         return all(each.is_read for each in self.requests)
+
+
+def open_streams(opening: bytes) -> tuple[str, Stream, Stream]:
+    """Return the only protocol that a client's first byte allows, and the streams of its requests and replies."""
+    if opening.startswith(b"*"):
+        return resp.NAME, *resp.open_streams()
+    if opening.startswith(b"\0"):
+        return postgres.NAME, *postgres.open_streams()
+    return http.NAME, *http.open_streams()
 
 
 def read_exchanges(trace: Trace, transfers: Iterable[Transfer], sites: Sequence[Site]) -> list[Exchange]:
@@ -107,11 +115,11 @@ def _read_statements(sites: Iterable[Site]) -> Iterator[Exchange]:
             exchange.replies = [Message(0, site.text)]
 
 
-def _locate_messages(messages: Iterable[Message], stream: list[Transfer]) -> Iterator[tuple[Message, list[Transfer]]]:
+def _locate_messages(decoder: Stream, stream: list[Transfer]) -> Iterator[tuple[Message, list[Transfer]]]:
     """Yield each message of one direction with the segments that carry it."""
     ends = list(accumulate(len(each.segment.data) for each in stream))
     start = 0
-    for message in messages:
+    for message in decoder.feed(b"".join(each.segment.data for each in stream)):
         yield message, stream[bisect_right(ends, start) : bisect_left(ends, message.end) + 1]
         start = message.end
 
@@ -150,13 +158,12 @@ class _Connection:
     def read(self) -> list[Exchange]:
         requests = [each for each in self._sent if each.segment.kind == "data"]
         replies = [each for each in self._received if each.segment.kind == "data"]
-        stream = b"".join(each.segment.data for each in requests)
-        if decoder := next((each for each in DECODERS if each.recognizes(stream)), None):
-            answers = decoder.read_replies(b"".join(each.segment.data for each in replies))
-            located = _locate_messages(decoder.read_requests(stream), requests)
-            exchanges = self._pair(decoder.NAME, located, _locate_messages(answers, replies))
-        else:
-            exchanges = self._take_turns(requests, replies)
+        protocol, sent, received = open_streams(requests[0].segment.data if requests else b"")
+        exchanges = self._pair(protocol, _locate_messages(sent, requests), _locate_messages(received, replies))
+        if sent.is_lost or received.is_lost or not sent.offset:  # the protocol is unknown, or has become so
+            exchanges = [each for each in exchanges if len(each.replies) == len(each.requests)]
+            decoded_until = exchanges[-1].sent if exchanges else -1
+            exchanges += self._take_turns([each for each in requests if each.sent > decoded_until], replies)
         for exchange in exchanges:
             self._decide_fate(exchange)
         return exchanges or list(self._describe_failed_attempt())

@@ -28,6 +28,15 @@ def name(protocol, *requests, reply="OK"):
         ("postgres", 'SELECT "a"."id" FROM "a" JOIN b ON x FOR UPDATE SKIP LOCKED', "SELECT a", {"a", "b"}),
         ("postgres", "INSERT INTO t VALUES ('a; from b') ON CONFLICT (id) DO UPDATE SET n = 1", "INSERT t", {"t"}),
         ("postgres", "/* from x */ SELECT defer_job(3)", "SELECT defer_job()", {"defer_job()"}),
+        ("postgres", "-- set the user's name; from now\nUPDATE users SET a = 1", "UPDATE users", {"users"}),
+        (
+            "postgres",
+            r"INSERT INTO t VALUES (E'\'; --', $$'; from b$$); DELETE FROM u",
+            "INSERT t; DELETE u",
+            {"t", "u"},
+        ),
+        ("postgres", "DO $x$ BEGIN UPDATE a SET n = 1; DELETE FROM b; END $x$", "DO a", {"a", "b"}),
+        ("postgres", "COMMIT PREPARED 'gid-7'", "COMMIT PREPARED", set()),
     ],
 )
 def test_a_name_has_the_verb_and_the_subject_without_values(protocol, request_, text, subjects):
@@ -44,7 +53,13 @@ def test_a_statement_that_only_prepares_is_no_step(statement):
     ("statement", "is_change"),
     [
         ("SELECT a FROM t", False),
+        ("SELECT count(*), COALESCE(max(a), 0) FROM t WHERE (b IN (1, 2) AND NOT (c = 'f(x)')) FOR UPDATE", False),
         ("SELECT f()", True),
+        ("SELECT debit(id, 5) FROM accounts", True),
+        ('SELECT id FROM jobs WHERE "claim" (id)', True),
+        ("SELECT own.count(id) FROM jobs", True),
+        ("SELECT a INTO copy FROM t", True),
+        ("/* /* old */ SELECT a FROM t */ DELETE FROM t", True),
         ("SELECT * FROM fetch_job(1)", True),
         ("WITH a AS (DELETE FROM t RETURNING *) SELECT * FROM a", True),
     ],
@@ -99,8 +114,12 @@ def follow(turns, size):
     return steps
 
 
-def query(text, tag):
-    return packet(b"Q", text + b"\0"), packet(b"C", tag + b"\0") + READY
+def query(text, tag, status=b"I"):
+    return packet(b"Q", text + b"\0"), packet(b"C", tag + b"\0") + packet(b"Z", status)
+
+
+def failure(text, status):
+    return packet(b"Q", text + b"\0"), packet(b"E", b"SERROR\0\0") + packet(b"Z", status)
 
 
 EXECUTE = packet(b"B", b"\0s\0\0\0" + values(b"5") + b"\0\0") + packet(b"E", b"\0\0\0\0\0") + packet(b"S")
@@ -114,13 +133,13 @@ def test_postgres_is_followed_through_transactions_and_prepared_statements(size)
         (LOGIN[:8], b"N"),
         (LOGIN[8:], packet(b"R", b"\0\0\0\0") + READY),
         (packet(b"P", b"s\0UPDATE accounts SET total = $1\0\0\0") + packet(b"S"), packet(b"1") + READY),
-        query(b"BEGIN", b"BEGIN"),
-        query(b"SELECT total FROM accounts", b"SELECT 0"),
+        query(b"BEGIN", b"BEGIN", b"T"),
+        query(b"SELECT total FROM accounts", b"SELECT 0", b"T"),
         query(b"COMMIT", b"COMMIT"),
-        query(b"BEGIN", b"BEGIN"),
-        (EXECUTE, NOTICE + packet(b"C", b"UPDATE 1\0") + READY),
+        query(b"BEGIN", b"BEGIN", b"T"),
+        (EXECUTE, NOTICE + packet(b"C", b"UPDATE 1\0") + packet(b"Z", b"T")),
         query(b"COMMIT", b"COMMIT"),
-        query(b"BEGIN; DELETE FROM jobs", b"DELETE 0"),
+        query(b"BEGIN; DELETE FROM jobs", b"DELETE 0", b"T"),
         query(b"COMMIT", b"COMMIT"),
         (EXECUTE, packet(b"C", b"UPDATE 1\0") + READY),
     ]
@@ -132,6 +151,53 @@ def test_postgres_is_followed_through_transactions_and_prepared_statements(size)
         ("COMMIT", True),  # a poller's, which changed nothing
         ("UPDATE accounts", True),
     ]
+
+
+BEGIN = query(b"BEGIN", b"BEGIN", b"T")
+UPDATE = query(b"UPDATE t SET a = 1", b"UPDATE 1", b"T")
+CALL = query(b"SELECT f(a) FROM u", b"SELECT 1", b"T")
+COMMIT = query(b"COMMIT", b"COMMIT")
+INSERT = query(b"INSERT INTO v VALUES (1)", b"INSERT 0 1")
+TRANSACTIONS = {
+    "a function writes": ([BEGIN, CALL, COMMIT], ["COMMIT of SELECT u"]),
+    "a certain change names the commit": ([BEGIN, CALL, UPDATE, COMMIT], ["COMMIT of UPDATE t"]),
+    "BEGIN fails": ([failure(b"BEGIN READ", b"I"), INSERT], ["INSERT v"]),
+    "BEGIN is repeated": ([BEGIN, UPDATE, BEGIN, COMMIT], ["COMMIT of UPDATE t"]),
+    "an earlier change is no part of it": ([INSERT, BEGIN, UPDATE, COMMIT], ["INSERT v", "COMMIT of UPDATE t"]),
+    "a chain": ([BEGIN, query(b"COMMIT AND CHAIN", b"COMMIT", b"T"), UPDATE, COMMIT], ["COMMIT of UPDATE t"]),
+    "a savepoint": (
+        [BEGIN, UPDATE, failure(b"SET; ROLLBACK", b"E"), query(b"ROLLBACK WORK TO s", b"ROLLBACK", b"T"), COMMIT],
+        ["COMMIT of UPDATE t"],
+    ),
+    "two phases": (
+        [
+            BEGIN,
+            UPDATE,
+            query(b"PREPARE TRANSACTION 'a'", b"PREPARE TRANSACTION"),
+            INSERT,
+            query(b"COMMIT PREPARED 'a'", b"COMMIT PREPARED"),
+        ],
+        ["PREPARE TRANSACTION", "INSERT v", "COMMIT PREPARED"],
+    ),
+}
+
+
+@pytest.mark.parametrize(("turns", "visible"), TRANSACTIONS.values(), ids=TRANSACTIONS)
+def test_the_status_of_postgres_decides_which_changes_are_visible(turns, visible):
+    assert [each.text for each in follow([(LOGIN, READY), *turns], 1000) if each.is_visible] == visible
+
+
+def test_the_value_of_a_parameter_is_no_part_of_a_name():
+    parse = packet(b"P", b"\0INSERT INTO t VALUES ($1)\0\0\0")
+    bind = packet(b"B", bytes(4) + values(b"it's; from me") + bytes(2))
+    [step] = follow([(LOGIN, READY), (parse + bind + packet(b"S"), READY)], 1000)
+    assert (step.text, step.subjects) == ("INSERT t", {"t"})
+
+
+@each_size
+def test_early_hints_are_no_reply(size):
+    hinted = (b"GET /a HTTP/1.1\r\n\r\n", b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n")
+    assert [(each.text, each.has_data) for each in follow([hinted] * 2, size)] == [("GET /a", False)] * 2
 
 
 @each_size
