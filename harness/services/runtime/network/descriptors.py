@@ -53,6 +53,9 @@ class File:
         """Return the number of bytes that one read could return now."""
         return 0
 
+    def check_transfer(self, event: int, /) -> None:
+        """Raise the error of a read (`POLLIN`) or a write (`POLLOUT`) that fails without waiting."""
+
     def take(self, size: int, /) -> bytes:  # noqa: ARG002  # used by subclasses
         """Read from a file that is ready for it."""
         raise os_error(EINVAL)
@@ -91,11 +94,15 @@ class File:
     def read(self, size: int) -> bytes:
         if self.access == os.O_WRONLY or size < 0:
             raise os_error(EINVAL if size < 0 else EBADF)
-        return self.when_ready(POLLIN, None if self.is_blocking else 0, self.take, size) if size else b""
+        if not size:
+            return b""
+        self.check_transfer(POLLIN)
+        return self.when_ready(POLLIN, None if self.is_blocking else 0, self.take, size)
 
     def write(self, data: Any) -> int:
         if self.access == os.O_RDONLY:
             raise os_error(EBADF)
+        self.check_transfer(POLLOUT)
         with memoryview(data).cast("B") as view:
             sent = self.when_ready(POLLOUT, None if self.is_blocking else 0, self.put, view)
             while self.is_blocking and sent < len(view) and self.references:

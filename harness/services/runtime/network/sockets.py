@@ -24,7 +24,7 @@ from _socket import (
 )
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from errno import EAFNOSUPPORT, EAGAIN, EALREADY, EBADF, EINPROGRESS, EINVAL, ENOTCONN, ENOTSOCK, EOPNOTSUPP, EPIPE
+from errno import EAFNOSUPPORT, EAGAIN, EALREADY, EBADF, EINPROGRESS, EINVAL, ENOTCONN, ENOTSOCK, EOPNOTSUPP
 from importlib import import_module, reload
 from itertools import count
 from select import POLLIN, POLLOUT
@@ -235,8 +235,8 @@ class Socket:
     def __receive(self, size: int, flags: int) -> tuple[bytes, Any, int]:
         if size < 0:
             raise ValueError("negative buffersize in recv")
-        if (endpoint := _endpoint_of(self.__descriptor)).is_listening:
-            raise os_error(ENOTCONN)
+        endpoint = _endpoint_of(self.__descriptor)
+        endpoint.check_transfer(POLLIN)
         if not (
             flags & (MSG_WAITALL | MSG_DONTWAIT) == MSG_WAITALL
             and endpoint.is_blocking
@@ -276,8 +276,8 @@ class Socket:
         return self.__send(b"".join(buffers), flags, address)
 
     def __send(self, data: Any, flags: int, address: Any) -> int:
-        if (endpoint := _endpoint_of(self.__descriptor)).is_listening:
-            raise os_error(EPIPE)
+        endpoint = _endpoint_of(self.__descriptor)
+        endpoint.check_transfer(POLLOUT)
         target = None if address is None else endpoint.parse(address)
         with memoryview(data).cast("B") as view:
             sent = self.__call(endpoint, POLLOUT, flags, endpoint.put, view, target)

@@ -110,6 +110,16 @@ def nonblocking_connect(far):
 
 
 @behavior
+def listener_transfers_nothing(_):
+    tcp, unix = socket.create_server(("127.0.0.1", 0)), socket.socket(socket.AF_UNIX)
+    unix.bind("listener")
+    unix.listen()
+    for listener, read_error, write_error in ((tcp, "ENOTCONN", "EPIPE"), (unix, "EINVAL", "ENOTCONN")):
+        assert failure(os.write, listener.fileno(), b"x") == failure(listener.send, b"x") == write_error
+        assert failure(os.read, listener.fileno(), 1) == failure(listener.recv, 1) == read_error
+
+
+@behavior
 def full_backlog(far):
     b = far()
     b.listen(1)
