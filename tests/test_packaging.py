@@ -17,6 +17,7 @@ import pytest
 
 import upheld
 from upheld import native
+from upheld.harness.campaigns.source import NATIVE_SOURCES
 from upheld.harness.services.description import stub
 
 CHECKOUT = Path(__file__).resolve().parent.parent
@@ -55,6 +56,12 @@ def test_every_file_of_the_rooms_is_installed(installed_files: list[str]) -> Non
         if path.suffix in SHIPPED and "target" not in path.parts and "__pycache__" not in path.parts
     }
     assert {name for name in wanted if f"upheld/{name}" not in installed_files} == set()
+
+
+def test_the_sources_of_compiled_files_are_installed_for_the_digest(installed_files: list[str]) -> None:
+    sources = [path for folder in NATIVE_SOURCES for path in (CHECKOUT / folder).rglob("*.rs")]
+    sources += (CHECKOUT / "harness").rglob("*.c")
+    assert {f"upheld/{path.relative_to(CHECKOUT).as_posix()}" for path in sources} <= set(installed_files)
 
 
 def test_nothing_is_installed_that_the_checkout_does_not_hold(installed_files: list[str]) -> None:

@@ -14,6 +14,7 @@ from upheld.claims.digests import PACKAGE_PATH
 from upheld.claims.exhaustive.stored import search_digest
 from upheld.claims.registry import open_registry
 from upheld.claims.stored_kills import kills_digest
+from upheld.harness.campaigns import source
 from upheld.harness.campaigns.source import RUNTIME_PACKAGES, code_digest
 
 PROGRAM = """
@@ -53,6 +54,16 @@ def stale_results(package: Path) -> set[str]:
     current = {"kills": kills_digest, "search": search_digest}
     registry, rows = open_registry(), map(str.split, output.splitlines())
     return {f"{system} {kind}" for kind, system, digest in rows if digest != current[kind](system, registry)}
+
+
+@pytest.mark.slow
+def test_the_runtime_digest_covers_the_stub_and_the_core(package: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(source, "__file__", str(package / "harness/campaigns/source.py"))
+    digests = {source.runtime_digest.__wrapped__()}
+    for name in ("harness/services/runtime/executable/stub.c", "native/src/lib.rs", "native/preload/src/lib.rs"):
+        (package / name).write_text("changed", encoding="utf-8")
+        digests.add(source.runtime_digest.__wrapped__())
+    assert len(digests) == 4
 
 
 @pytest.mark.slow
