@@ -19,8 +19,10 @@ from dataclasses import dataclass
 from math import ceil
 from typing import Final, Literal, NamedTuple, TypeAlias
 
+from ...histories.coverage import OMITTED_POWER_LOSS
 from ...histories.node_error import MISTAKE, VANISHED
 from ..faults import PROFILES
+from ..faults.crash_causes import POWER_LOSS
 from ..faults.service_partitions import SERVICE_PARTITION
 from .features import RuleFeature, key_of, select_features
 from .notes import NoteWait
@@ -171,7 +173,16 @@ def count_required_runs(state: CampaignState, ending: Ending) -> int:
 
 def list_unfired(totals: RunTotals, quota: Quota) -> list[str]:
     """Return the kinds of fault that have not had an effect."""
-    return [kind for kind in quota.fault_kinds if not totals.fired[kind]]
+    unfired = [kind for kind in quota.fault_kinds if not totals.fired[kind]]
+    if POWER_LOSS not in unfired and omits_all_power_losses(totals):  # by default, it is only a cause of crashes
+        unfired.append(POWER_LOSS)
+    return unfired
+
+
+def omits_all_power_losses(totals: RunTotals) -> bool:
+    """Return whether there were power losses, and each only stopped its machine."""
+    entries = (each for tally in totals.tallies.values() for each in tally.entries.values())
+    return not totals.fired[POWER_LOSS] and any(each.code == OMITTED_POWER_LOSS for each in entries)
 
 
 def list_unserved(totals: RunTotals, ending: Ending) -> list[str]:
@@ -242,6 +253,8 @@ def _find_unfired_faults(state: CampaignState, *, is_waiting: bool) -> Iterator[
 
 def _is_required(kind: str, state: CampaignState) -> bool:
     """Return whether a pass needs an effect of a kind of fault that has had none. A named profile needs any one."""
+    if kind == POWER_LOSS and omits_all_power_losses(state.totals):
+        return True
     for name in state.group.named_faults:
         members = PROFILES.get(name, (name,))
         if kind in members and not any(state.totals.fired[each] for each in members):

@@ -70,9 +70,7 @@ class Machine:
       completed sync that changed metadata. `torn` keeps all or none of the later changes to names. A real kernel writes
       unsynced changes within about 30 s, whereas this one never does. With its defaults, SQLite does not sync the
       removal of its journal, so its last commit can be rolled back.
-    - If C code other than `sqlite3` writes a file, a power loss keeps that file whole, and all names too. So does any
-      sync in C code. Except on Linux on x86-64, that is noticed only through ctypes and in the files of SQLite, GDBM,
-      Berkeley DB and LMDB.
+    - C code gets the same disk. After a sync in a thread that C code started, a power loss keeps everything.
 
     These are not simulated:
 

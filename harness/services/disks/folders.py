@@ -10,16 +10,14 @@ The model is a file system with one ordered journal for metadata, such as ext4 w
 - Syncs may overlap, and complete in the order in which they began.
 - A torn power loss also keeps a part of the later changes; see `tears`.
 
-Syncs in C code other than the sqlite3 module are invisible. A file that such code created, or that has the format of an
-embedded database, is therefore kept whole. All names are then kept too, since such a sync may just have happened.
-A power loss that the user did not name is left out in that case: the machine only halts.
+This holds whichever code wrote a file. Only two things make a machine keep everything at a power loss: a sync that has no
+place in the run (see `runtime.guards.c_syncs`), and, on a computer without seccomp, a file that C code has created.
 """
 
 from __future__ import annotations
 
 import hashlib
 import os
-import re
 import shutil
 import stat
 from collections import deque
@@ -34,17 +32,11 @@ from ...faults.crash_causes import OPTIONAL_POWER_LOSS, POWER_LOSS
 from ...randomness import SeededRng
 from .contents import Contents
 from .damage import Damage
+from .handles import MEMORY_FOLDER, read_handle
 from .tears import fills_hole, tear_pages
-from .tree import HOME, TEMPORARY, Tree, replace_folder, scan
+from .tree import C_SYNC_FLAG, HOME, TEMPORARY, Tree, replace_folder, scan
 
-MEMORY_FOLDER: Final = "/dev/shm"  # noqa: S108  # only the parent of a private folder
 MEMORY_FREE_MIN_BYTES: Final = 1 << 30
-
-DATABASE_HEADER: Final = re.compile(
-    rb"SQLite format 3\0|\x37\x7f\x06[\x82\x83]|[\xcd-\xd1]\x9a\x57\x13|.{12}\x61\x15\x06\0|.{16}\xde\xc0\xef\xbe",
-    re.DOTALL,
-)
-"""The first bytes of SQLite, its write-ahead log, GDBM, Berkeley DB and LMDB."""
 
 COMMIT_ODDS: Final = (3, 4)
 """How often the journal has committed before a torn power loss. Otherwise, little differs from a plain power loss."""
@@ -53,10 +45,9 @@ SAVED_ROOT: Final = "\0root"
 SAVED_HERE: Final = "\0here"
 """They stand for the folders of the run and of the description, which move. No real path contains them."""
 
-HEADER_BYTES: Final = 20
 KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes"
 POWER_LOSS_OMITTED: Final = (
-    "a power loss only stopped the machine, because the syncs of its C code are invisible; "
+    "a power loss only stopped the machine, because syncs of its C code were invisible; "
     "to test them, use `Service.from_command(..., as_executable=True)`"
 )
 
@@ -70,19 +61,19 @@ def memory_folder() -> str | None:
 
 @dataclass(eq=False)
 class _File:
-    """A file that Python created.
+    """A regular file.
 
     Attributes:
         load: Returns its first contents. Those of a prepared file stay on disk until they change.
         time_ns: The time of their last change.
-        is_sqlite: Whether the sqlite3 module has opened it.
+        handle: The result of `read_handle` for its real file, or b"" if that has not been read.
         resizes: The sizes that calls such as `ftruncate` gave it since, in order. Each follows the number of the
             machine's syncs that had begun then.
     """
 
     load: Callable[[], Contents] = Contents
     time_ns: int = 0
-    is_sqlite: bool = False
+    handle: bytes = b""
     resizes: list[tuple[int, int]] = field(default_factory=list)
     _changed: Contents | None = None
 
@@ -132,7 +123,7 @@ class SavedName(NamedTuple):
         target: That of a symbolic link, which may begin with `SAVED_ROOT` or `SAVED_HERE`.
         first_path: For a regular file, the first of its names. Only that one has a `digest` and a `size`.
         digest: That of its data, without the zeros at its end.
-        is_tracked: False for a file that C code has created, which a power loss keeps whole.
+        is_tracked: False for a file that C code has created on a computer that cannot trap its syncs.
     """
 
     path: str
@@ -150,13 +141,14 @@ class Folder:
 
     Attributes:
         path: The working directory. Its parent also holds the home and temporary folders.
-        sees_all_syncs: Whether the program has no C code, as a Go server, so that no file has to be kept whole.
+        sees_all_syncs: Whether the runtime makes every system call of the program, as for a Go server.
         is_dirty: Whether an earlier process may have left changes that are not synced.
         is_damaged: Whether the fault `rot` has damaged a file.
     """
 
     def __init__(self, root: Path, rng: SeededRng) -> None:
         self.sees_all_syncs = False
+        self._c_sync_flag = Path(f"{root}{C_SYNC_FLAG}")
         self._syncs_begun = 0
         self._root, self._rng, self.path = root, rng, root / root.name
         self._create()
@@ -165,6 +157,7 @@ class Folder:
         self.is_dirty = False
         self.is_damaged = False
         self._has_invisible_syncs = False
+        self._c_sync_flag.unlink(missing_ok=True)
         self._provided: Mapping[str, str] = {}
         self._removed: set[str] = set()
         self._files: dict[int, _File] = {}
@@ -176,6 +169,10 @@ class Folder:
     @property
     def is_syncing(self) -> bool:
         return bool(self._syncs)
+
+    @property
+    def _follows_c_code(self) -> bool:
+        return self._c_sync_flag.exists()
 
     def provide(self, targets: Mapping[str, str]) -> None:
         """Add durable links, and a folder for each empty target, unless this disk has already got them.
@@ -213,13 +210,14 @@ class Folder:
         `now_ns` is the wall time. No process may be running.
         """
         saved = []
+        tracks_all = self.sees_all_syncs or self._follows_c_code
         first_paths: dict[int, str] = {}
         for path, (mode, inode, target) in self._scan_own().items():
             time_ns = min(os.lstat(path).st_mtime_ns, now_ns)  # the real kernel may have set it
             saved_target = replace_folder(target, [(str(self._root.parent), SAVED_ROOT), (str(here), SAVED_HERE)])
             name = SavedName(os.path.relpath(path, self._root), mode, time_ns, saved_target)
             if stat.S_ISREG(mode):
-                is_tracked = self.sees_all_syncs or inode in self._files
+                is_tracked = tracks_all or inode in self._files
                 name = name._replace(first_path=first_paths.setdefault(inode, name.path), is_tracked=is_tracked)
             if name.first_path == name.path:
                 contents = Contents.read(Path(path))
@@ -288,14 +286,17 @@ class Folder:
         else:
             self._files.pop(inode, None)
 
+    def identify(self, inode: int, handle: bytes, time_ns: int) -> None:
+        """Record which file has an inode number. If that file is not known, C code has created it."""
+        file = self._files.get(inode)
+        if file is None or (handle and file.handle not in {b"", handle}):
+            file = self._files[inode] = _File(time_ns=time_ns)
+        file.handle = handle
+
     def stop_tracking(self) -> None:
-        """Record that C code has synced some file, so that all are kept whole from now on."""
+        """Record that C code may sync any file unseen, so that all are kept whole from now on."""
         self._has_invisible_syncs = True
         self._files.clear()
-
-    def track_database(self, inode: int) -> None:
-        if file := self._files.get(inode):
-            file.is_sqlite = True
 
     def track_truncation(self, inode: int, length: int) -> None:
         """Record that a file was cut or extended to this length, so that later writes beyond it are appends."""
@@ -351,7 +352,10 @@ class Folder:
         return _paths_of(file, names) != _paths_of(file, self._names)
 
     def _resolve(self, tree: Tree) -> _Names:
-        return {path: (mode, self._files.get(inode), target) for path, (mode, inode, target) in tree.items()}
+        return {
+            path: (mode, self._files.get(inode) if stat.S_ISREG(mode) else None, target)
+            for path, (mode, inode, target) in tree.items()
+        }
 
     def outlive_process(self) -> None:
         """Keep all changes. A signal does not interrupt a sync, but the rest is still at risk in a later power loss."""
@@ -362,18 +366,17 @@ class Folder:
     def lose_power(self, out: Any) -> None:
         """Drop what was not synced. `out` is the simulator's incarnation, whose process must have ended."""
         tree = scan(str(self._root))
-        for path, (_, inode, _) in tree.items():
-            tracked = self._files.get(inode)
-            if tracked and not (tracked.is_sqlite or self.sees_all_syncs) and _is_database(path):
-                del self._files[inode]
+        if self._follows_c_code:
+            self._has_invisible_syncs |= any(self._c_sync_flag.read_bytes())
+            for path, (mode, inode, _) in tree.items():
+                if stat.S_ISREG(mode):
+                    self.identify(inode, read_handle(path), os.lstat(path).st_mtime_ns)
         names = self._resolve(tree)
-        if self._has_unknown_file(names) or self._has_unknown_file(self._names):
-            if out.kernel.settings.get(OPTIONAL_POWER_LOSS):
-                out.kernel.note(out.address, "approximated", (POWER_LOSS_OMITTED,))
-                self.outlive_process()
-                return
-            self._names = names
-            out.kernel.note(out.address, "approximated", (KEPT_WHOLE,))
+        if self._has_invisible_syncs or self._has_unknown_file(names) or self._has_unknown_file(self._names):
+            is_optional = out.kernel.settings.get(OPTIONAL_POWER_LOSS)
+            out.kernel.note(out.address, "approximated", (POWER_LOSS_OMITTED if is_optional else KEPT_WHOLE,))
+            self.outlive_process()
+            return
         out.kernel.fire(POWER_LOSS)
         self._syncs.clear()
         self._uncommitted_names = None
@@ -454,19 +457,15 @@ class Folder:
                     path.hardlink_to(existing[file])
                 path.chmod(stat.S_IMODE(mode))
                 self._files[path.stat().st_ino] = file
+                file.handle = b"" if self.sees_all_syncs else read_handle(name)
 
     def _has_unknown_file(self, names: _Names) -> bool:
-        known_types = {stat.S_IFDIR, stat.S_IFSOCK}
+        known_types = {stat.S_IFDIR, stat.S_IFSOCK, stat.S_IFIFO}
         return not all(file or target or stat.S_IFMT(mode) in known_types for mode, file, target in names.values())
 
 
 def _paths_of(file: _File, names: _Names) -> list[str]:
     return [path for path, (_, named, _) in names.items() if named is file]
-
-
-def _is_database(path: str) -> bool:
-    with Path(path).open("rb") as file:
-        return bool(DATABASE_HEADER.match(file.read(HEADER_BYTES)))
 
 
 def _rewrite(path: Path, data: Contents) -> None:

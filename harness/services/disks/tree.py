@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from contextlib import suppress
 from os import readlink, scandir
 from typing import Final, TypeAlias
 
@@ -13,6 +14,9 @@ TEMPORARY: Final = ".tmp"
 IMAGE: Final = ".image"
 """The same for the folder in which a container has the paths outside its working folder; see `image`."""
 
+C_SYNC_FLAG: Final = ".syncs"
+"""The suffix that turns the parent of those folders into the file of a flag; see `runtime.guards.c_syncs`."""
+
 Tree: TypeAlias = dict[str, tuple[int, int, str]]
 """The mode, real inode number and symbolic link target for each path. Parents precede their contents."""
 
@@ -21,10 +25,11 @@ def scan(root: str) -> Tree:
     """Return everything below `root`, in an order that depends only on the names."""
     tree: Tree = {}
     for entry in sorted(scandir(root), key=lambda each: each.name):
-        status = entry.stat(follow_symlinks=False)
-        tree[entry.path] = status.st_mode, status.st_ino, readlink(entry) if entry.is_symlink() else ""  # noqa: PTH115  # the exact text
-        if entry.is_dir(follow_symlinks=False):
-            tree.update(scan(entry.path))
+        with suppress(FileNotFoundError):  # a thread that C code started may have just removed it
+            status = entry.stat(follow_symlinks=False)
+            tree[entry.path] = status.st_mode, status.st_ino, readlink(entry) if entry.is_symlink() else ""  # noqa: PTH115  # the exact text
+            if entry.is_dir(follow_symlinks=False):
+                tree.update(scan(entry.path))
     return tree
 
 

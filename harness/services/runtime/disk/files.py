@@ -32,7 +32,7 @@ from ..core.scheduler import SCHEDULER, wait
 from ..core.shortages import call_checked, check_resources
 from . import file_status, syncs
 from .file_changes import on_names_changed, on_truncated, on_written, stamp
-from .syncs import JOURNAL, RWF_DSYNC, RWF_SYNC, fsync, syncs_only_data, to_open_flags
+from .syncs import JOURNAL, OPENED_BY_PYTHON, RWF_DSYNC, RWF_SYNC, fsync, syncs_only_data, to_open_flags
 from .variables import report_env_file
 from .write_limits import WRITE_LIMITS
 
@@ -79,6 +79,9 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
     if os.fsdecode(path) in STREAMS:  # they lead to the output file, which only grows
         flags = flags & ~os.O_TRUNC | os.O_APPEND
     is_new = flags & os.O_CREAT and is_own(resolved) and not file_status_at(resolved)
+    if flags & os.O_DSYNC:
+        _used.add("sync")
+        flags |= OPENED_BY_PYTHON
     descriptor = call_checked(real_open, path, flags, mode, dir_fd=dir_fd)
     if is_new:
         file_status.INODES.pop(inode := fstat(descriptor).st_ino, None)
@@ -86,8 +89,8 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
         on_names_changed("create", resolved)
     elif flags & os.O_TRUNC and is_own(resolved):
         _on_truncated(descriptor, 0)
-    if flags & os.O_DSYNC:
-        _used.add("sync")
+    if flags & os.O_ACCMODE and JOURNAL.is_active:
+        JOURNAL.opened.add(fstat(descriptor).st_ino)
     if resolved in RANDOM_DEVICES:
         _used.add("random")
     return descriptor

@@ -9,6 +9,7 @@ import errno
 import mmap
 import os
 import stat
+import sys
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from fcntl import F_GETFL, fcntl
@@ -17,10 +18,12 @@ from io import FileIO
 from os import fstat, listdir, lseek
 from os import open as real_open
 from os import stat as real_stat
+from time import time_ns as real_time_ns
 from typing import Any, Final
 
 from ...disks.contents import read_range
-from ...disks.tree import scan
+from ...disks.handles import read_handle
+from ...disks.tree import Tree, scan
 from ..core.audit import on_event
 from ..core.imports import note_machine_dependence
 from ..core.link import LINK
@@ -34,8 +37,16 @@ from .write_limits import WRITE_LIMITS
 RWF_DSYNC: Final = 2
 RWF_SYNC: Final = 4
 
+OPENED_BY_PYTHON: Final = 1 << 29 if sys.platform == "linux" else 0
+"""A flag of `open` that Linux ignores. It tells the seccomp filter that the runtime sees the writes to this file."""
+
+TIME_GRAIN_NS: Final = 20_000_000
+"""Changes that are this far apart give a folder different times. The kernel's clock for files ticks within 10 ms."""
+
 C_SYNCS: Final = frozenset({"fsync", "fdatasync", "msync", "sync", "syncfs"})
-EXCLUSIVE_SYNC: Final = "all threads of a node waited for a sync of SQLite, or of a buffered file with O_SYNC"
+EXCLUSIVE_SYNC: Final = (
+    "all threads of a node waited for a sync of C code such as SQLite, or of a buffered file with O_SYNC"
+)
 
 
 class Journal:
@@ -45,15 +56,20 @@ class Journal:
         is_active: Whether a crash may be a power loss. Otherwise, a sync only takes time.
         has_new_names: Whether any name may have changed.
         lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
-        unseen: The inodes that can change unnoticed, through a memory map or SQLite.
+        unseen: The inodes that can change unnoticed, through a memory map or C code.
+        opened: Those that Python code has opened for writing. C code may have written any other.
+        follows_c_code: Whether the syncs of C code are trapped, so that its files are tracked too; see `c_syncs`.
         sees_all_writes: Whether the position of each write is noted, as for a Go server.
     """
 
     def __init__(self) -> None:
         self.is_active = self.has_new_names = self._has_blocked_others = False
-        self.sees_all_writes = False
+        self.sees_all_writes = self.follows_c_code = False
         self.lengths: dict[int, int] = {}
         self.unseen: set[int] = set()
+        self.opened: set[int] = set()
+        self._handles: dict[int, bytes] = {}  # of the files that had a name at the last sync
+        self._folder_times: dict[str, int] = {}
         self._begun = self._completed = 0
 
     def boot(self) -> None:
@@ -63,15 +79,48 @@ class Journal:
     def track(self, inode: int, *, is_created: bool) -> None:
         self.has_new_names = True
         self.lengths.pop(inode, None)
-        if self.is_active:
+        self.opened.discard(inode)
+        # A removal may still fail. If the next sync will notice it anyway, the file is therefore kept until then.
+        if self.is_active and (is_created or not self.follows_c_code):
+            self._handles.pop(inode, None)
             LINK.emit("file", inode, is_created, LINK.now_ns + LINK.wall_offset_ns)
+
+    def _scan(self) -> Tree:
+        settled_ns = real_time_ns() - TIME_GRAIN_NS
+        tree, self.has_new_names = scan(own_root()), False
+        if self.follows_c_code:
+            self._identify_files(tree)
+            folders = [own_root(), *(path for path, (mode, _, _) in tree.items() if stat.S_ISDIR(mode))]
+            self._folder_times = {path: min(_read_change_time(path), settled_ns) for path in folders}
+        return tree
+
+    def _has_changed_folders(self) -> bool:
+        """Return whether C code may have changed a name since the last scan. A recent time never matches."""
+        times = self._folder_times
+        return self.follows_c_code and not (times and all(_read_change_time(path) == times[path] for path in times))
+
+    def _identify_files(self, tree: Tree) -> None:
+        """Report the files that have come and gone since the last sync, whichever code did that."""
+        handles = {inode: read_handle(path) for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
+        for inode, handle in self._handles.items():
+            if handles.get(inode) != handle:
+                self.lengths.pop(inode, None)
+                self.opened.discard(inode)
+                LINK.emit("file", inode, False, 0)  # an effect has no keywords
+        for inode, handle in handles.items():
+            if self._handles.get(inode) != handle:
+                self._identify(inode, handle)
+        self._handles = handles
+
+    def _identify(self, inode: int, handle: bytes) -> None:
+        self.lengths.pop(inode, None)
+        LINK.emit("identified", inode, handle, LINK.now_ns + LINK.wall_offset_ns)
 
     def track_database(self, inode: int, *, is_new: bool) -> None:
         """Record that SQLite has opened a file, whose syncs it will report."""
         if is_new:
             self.track(inode, is_created=True)
         self.track_unseen_writes(inode)
-        LINK.emit("database", inode)
 
     def track_truncation(self, inode: int, length: int, old_size: int | None) -> None:
         """Record that a file was cut or extended. `old_size` is its size before that, if known."""
@@ -126,11 +175,16 @@ class Journal:
         """
         tree, tails = None, []
         if self.is_active:
-            if self.has_new_names or descriptor < 0:
-                tree, self.has_new_names = scan(own_root()), False
+            if self.has_new_names or descriptor < 0 or self._has_changed_folders():
+                tree = self._scan()
             if descriptor < 0 and tree:
                 paths = {inode: path for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
                 tails = [self._tail(inode, path, part) for inode, path in paths.items() if is_global or inode in inodes]
+            elif self.follows_c_code:
+                path = f"/proc/self/fd/{descriptor}"
+                for inode in set(inodes) - self._handles.keys():  # a file from `O_TMPFILE` may get a name later
+                    self._identify(inode, read_handle(path))
+                tails = [self._tail(inode, path, part) for inode in inodes]
             else:
                 tails = [self._tail(inode, path_of(descriptor), part) for inode in inodes]
         number = self._begun = self._begun + 1
@@ -146,11 +200,16 @@ class Journal:
             start = min(self.lengths.get(inode, 0) if part is None else part.start, size)
             end = size if part is None else min(part.stop, size)
             data = read_range(file.fileno(), start, end)
-        if part is not None or inode in self.unseen or (not self.sees_all_writes and _can_overwrite(inode)):
-            self.lengths.pop(inode, None)
-        else:
+        if part is None and self._sees_overwrites(inode):
             self.lengths[inode] = size
+        else:
+            self.lengths.pop(inode, None)
         return inode, status.st_mtime_ns, start, end, size, data
+
+    def _sees_overwrites(self, inode: int) -> bool:
+        if inode in self.unseen:
+            return False
+        return self.sees_all_writes or (inode in self.opened and not _can_overwrite(inode))
 
     def note_position(self, descriptor: int, offset: int) -> int:
         """Record that a descriptor may write at `offset`, and return the offset."""
@@ -162,19 +221,22 @@ class Journal:
         self._completed += 1
 
     def on_c_symbol(self, _: object, name: object) -> None:
-        """Notice a sync through ctypes, also where no seccomp filter traps it."""
+        """Notice a sync through ctypes. If no seccomp filter traps it, all files are kept whole from now on."""
         if name in C_SYNCS:
             note_machine_dependence("syncs files through ctypes")
-            self.on_c_sync()
-
-    def on_c_sync(self) -> None:
-        """Keep all files whole, because C code syncs some of them."""
-        if self.is_active:
-            self.is_active = False
-            LINK.emit("invisible_sync")
+            if self.is_active and not self.follows_c_code:
+                self.is_active = False
+                LINK.emit("invisible_sync")
 
 
 JOURNAL: Final = Journal()
+
+
+def _read_change_time(path: str) -> int:
+    try:
+        return real_stat(path).st_ctime_ns
+    except OSError:
+        return 0
 
 
 def _appends(descriptor: int) -> bool:
@@ -219,7 +281,7 @@ def begin_fsync(descriptor: int, part: range | None = None, *, is_data_only: boo
         return None
     stamp(descriptor)  # it may have changed through a memory map
     inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
-    if path.endswith(" (deleted)"):
+    if path.endswith(" (deleted)") and not JOURNAL.follows_c_code:
         descriptor = -1
     return JOURNAL.begin_sync(inodes, descriptor=descriptor, part=part, is_data_only=is_data_only)
 

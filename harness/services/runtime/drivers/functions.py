@@ -14,13 +14,14 @@ from pathlib import Path
 from typing import Any, Final
 
 from ...disks.tree import HOME
+from ..core.callbacks import address_of
 from ..core.errors import OR_AS_EXECUTABLE, refuse, refusing
 from ..core.link import LINK
 from ..core.scheduler import SCHEDULER, step, wait
 from ..guards.refusals import NETWORK_ADVICE
 from ..linux.system import USER_ID
 from ..linux.waits import MICROSECOND_NS, SECOND_NS
-from .callbacks import LIBC, address_of, make_callback
+from .callbacks import LIBC, make_callback
 from .shared_objects import find_library, list_imports, redirect
 
 WALL_CLOCKS: Final = frozenset({0, 5})  # CLOCK_REALTIME and CLOCK_REALTIME_COARSE

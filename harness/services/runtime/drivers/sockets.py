@@ -60,6 +60,9 @@ def take_over(info: int, context: int) -> None:
 
 
 def _on_trap(signal: int, info: int, context: int) -> None:
+    if seccomp.is_for_disk(info):
+        seccomp.TRAPS.handle_other(signal, info, context)
+        return
     name = NAMES[ctypes.c_int.from_address(info + seccomp.SYSCALL_OFFSET).value]
     registers = [ctypes.c_long.from_address(context + offset).value for offset in ARGUMENT_OFFSETS]
     arguments = decode(name, registers)
@@ -70,7 +73,7 @@ def _on_trap(signal: int, info: int, context: int) -> None:
     elif name in ON_DESCRIPTORS and arguments[0] >= DESCRIPTOR_MIN:
         result = _answer(name, arguments, arguments[:1])
     else:
-        seccomp.TRAPS.refuse(signal, info, context)
+        seccomp.TRAPS.handle_other(signal, info, context)
         return
     ctypes.c_long.from_address(context + RESULT_OFFSET).value = result
 

@@ -1,50 +1,188 @@
-"""Notices that C code in a Python program syncs a file, which the journal cannot follow. This needs Linux on x86-64.
+"""Passes the syncs of C code in a Python program to the journal. The filter of `seccomp` traps them.
 
-A seccomp filter traps such a call. It may come from a thread for which Python waits without releasing the GIL, as when
-RocksDB closes. A few machine instructions therefore answer it, before the signal reaches any Python code.
+A filter sees only the arguments of a call. A file that C code opens with `O_DSYNC` therefore gets a descriptor in a range
+of its own, where writes are trapped too. LMDB commits by such a write.
+
+Some syncs have no place in the run, above all those of a thread that C code started. They set a flag, after which no
+power loss drops anything; see `folders.Folder`. The flag is a mapped file, because such a thread goes on while the
+process waits for the simulator. Python may also wait for the thread without releasing the GIL, as when RocksDB closes.
+On x86-64, a few machine instructions therefore answer that thread, before the signal reaches any Python code.
 """
 
 from __future__ import annotations
 
 import ctypes
+import os
 import struct
-from typing import Final
+from collections.abc import Sequence
+from fcntl import F_DUPFD, F_DUPFD_CLOEXEC, F_GETFL, fcntl
+from io import FileIO
+from typing import Any, Final
 
-from ..core.link import LINK
-from ..core.machine_code import load_code
-from ..disk.syncs import JOURNAL
+from ...disks.tree import C_SYNC_FLAG
+from ..core.callbacks import address_of
+from ..core.machine_code import load_code, map_page
+from ..core.originals import fstat, stat
+from ..core.paths import is_own, own_root, path_of, real_open
+from ..core.scheduler import SCHEDULER
+from ..disk.syncs import C_SYNCS, JOURNAL, RWF_DSYNC, RWF_SYNC, fsync, syncs_only_data, to_open_flags
 
-MARK: Final = 1
-"""The data of the filter's result for a sync. The kernel passes it to the handler as `si_errno`."""
+SYNC, FILE_CALL = 1, 2
+"""The data of the filter's results, which the handler gets as `si_errno`. Only the second kind is also made for real."""
 
-_has_synced: Final = ctypes.c_bool()
+REPEATED: Final = 0x5EC0_CA11
+"""The upper half of the sixth argument when the handler makes a call. No trapped call uses it, so it tells the filter."""
+
+SYNCHRONOUS: Final = range(992, 1024)
+"""The descriptors for files with `O_DSYNC`. The length is a power of 2 that divides the start."""
+
+OPENS: Final = ("open", "openat", "openat2")
+COPIES: Final = ("dup", "dup2", "dup3", "fcntl")
+WRITES: Final = {
+    **dict.fromkeys(("write", "pwrite64", "writev", "pwritev", "pwritev2", "sendfile"), 0),
+    **dict.fromkeys(("copy_file_range", "splice"), 2),
+}
+"""For each call, the index of the argument that it writes to."""
+
+MS_SYNC: Final = 4
+
+_libc: Final[Any] = ctypes.CDLL(None, use_errno=True)
+_flag: Final = ctypes.c_bool.from_address(map_page())
 
 
-def wrap_handler(handler: int, result_offset: int) -> int:
-    """Return a handler of SIGSYS that records a sync and lets it succeed, and passes any other call to `handler`.
+def follow() -> None:
+    """Tell the journal and the machine's folder that the syncs of C code are trapped from now on."""
+    with FileIO(real_open(own_root() + C_SYNC_FLAG, os.O_RDWR | os.O_CREAT, 0o600), "r+") as file:
+        if not file.read():  # an earlier process may have set it
+            _libc.write(file.fileno(), b"\0", 1)
+        map_page(ctypes.addressof(_flag), file.fileno())
+    JOURNAL.follows_c_code = True
 
-    `result_offset` is that of the result in `ucontext_t`. The result is 0 if the system allows no such code.
+
+def answer(name: str, number: int, arguments: Sequence[int]) -> int:
+    """Make a trapped call, and return its result or a negative error number."""
+    if SCHEDULER.is_frozen or not SCHEDULER.owns_real_thread():
+        _flag.value = True
+        return 0 if name in C_SYNCS else _repeat(number, arguments)
+    try:
+        if name in C_SYNCS:
+            return _sync(name, number, arguments)
+        result = _repeat(number, arguments)
+        if result < 0:
+            return result
+        if name in OPENS:
+            return _move_if_synchronous(result)
+        if name in WRITES:
+            _sync_written(name, arguments)
+        elif name not in COPIES or _sync_flags(result):  # the writes that follow cannot be trapped
+            _flag.value = True
+    except OSError as error:
+        return -(error.errno or 0)
+    return result
+
+
+def _repeat(number: int, arguments: Sequence[int]) -> int:
+    last = REPEATED << 32 | arguments[5] & 0xFFFF_FFFF
+    result: int = _libc.syscall(*map(ctypes.c_long, (number, *arguments[:5], last)))
+    return -ctypes.get_errno() if result < 0 else result
+
+
+def _sync(name: str, number: int, arguments: Sequence[int]) -> int:
+    if name == "msync":
+        address, length, flags = arguments[:3]
+        if error := _repeat(number, (address, length, flags & ~MS_SYNC, 0, 0, 0)):  # this only checks the arguments
+            return error
+        if inodes := _find_mapped(address, address + length):
+            for inode in inodes:
+                JOURNAL.track_unseen_writes(inode)
+            JOURNAL.sync(inodes, is_exclusive=True, is_data_only=True)
+    elif name in {"sync", "syncfs"}:
+        JOURNAL.lengths.clear()
+        JOURNAL.sync(is_global=True, is_exclusive=True)
+    else:
+        _sync_file(ctypes.c_int(arguments[0]).value, is_data_only=name == "fdatasync")
+    return 0
+
+
+def _sync_file(descriptor: int, *, is_data_only: bool) -> None:
+    JOURNAL.track_unseen_writes(fstat(descriptor).st_ino)
+    fsync(descriptor, is_exclusive=True, is_data_only=is_data_only)  # the caller may hold a real lock
+
+
+def _sync_written(name: str, arguments: Sequence[int]) -> None:
+    descriptor = ctypes.c_int(arguments[WRITES[name]]).value
+    flags = _sync_flags(descriptor)
+    if name == "pwritev2" and arguments[5] & (RWF_DSYNC | RWF_SYNC) and is_own(path_of(descriptor)):
+        flags |= to_open_flags(arguments[5])
+    if flags:
+        _sync_file(descriptor, is_data_only=syncs_only_data(flags))
+
+
+def _sync_flags(descriptor: int) -> int:
+    """Return `O_SYNC` or `O_DSYNC` if one of the machine's files is open with it, and otherwise 0."""
+    return fcntl(descriptor, F_GETFL) & os.O_SYNC if is_own(path_of(descriptor)) else 0
+
+
+def _move_if_synchronous(descriptor: int) -> int:
+    """Return the descriptor that C code gets for a file that it has opened."""
+    if not _sync_flags(descriptor):
+        return descriptor
+    command = F_DUPFD if os.get_inheritable(descriptor) else F_DUPFD_CLOEXEC
+    moved: int = _libc.fcntl(descriptor, command, SYNCHRONOUS.start)
+    if moved not in SYNCHRONOUS:  # the range is full, or beyond `ulimit -n`
+        _flag.value = True
+    if moved < 0:
+        return descriptor
+    _libc.close(descriptor)
+    return moved
+
+
+def _find_mapped(start: int, end: int) -> list[int]:
+    """Return the inodes of the machine's files that have a shared map among these addresses."""
+    with FileIO(real_open("/proc/self/maps", os.O_RDONLY)) as file:
+        lines = os.fsdecode(file.read()).splitlines()
+    inodes = []
+    for line in lines:
+        addresses, rights, *_, path = line.split(maxsplit=5)
+        low, high = (int(each, 16) for each in addresses.split("-"))
+        if low < end and start < high and rights.endswith("s") and is_own(path):
+            try:
+                inodes.append(stat(path).st_ino)
+            except OSError:  # it has lost that name, but may have or get another
+                _flag.value = True
+    return inodes
+
+
+def wrap_handler(handler: int) -> int:
+    """Return a handler of SIGSYS for x86-64, or 0 if the system allows no such code.
+
+    In a thread without Python, it does what `answer` does for one. It passes everything else to `handler`.
     """
-    code = b"".join(
-        (
-            b"\x83\x7e\x04" + bytes([MARK]),  # cmp dword [rsi + 4], MARK
-            b"\x74\x0c",  # je past the next two instructions
-            b"\x48\xb8" + struct.pack("P", handler),  # mov rax, handler
-            b"\xff\xe0",  # jmp rax
-            b"\x48\xb8" + struct.pack("P", ctypes.addressof(_has_synced)),  # mov rax, &_has_synced
-            b"\xc6\x00\x01",  # mov byte [rax], 1
-            b"\x48\xc7\x82" + struct.pack("ii", result_offset, 0),  # mov qword [rdx + result_offset], 0
-            b"\xc3",  # ret
+
+    def literal(value: int) -> str:
+        return struct.pack("Q", value).hex()
+
+    def assemble(*instructions: str) -> bytes:
+        return bytes.fromhex(" ".join(instructions))
+
+    # At first, rsi points to `siginfo_t`, and rdx to `ucontext_t`.
+    repeat = assemble(
+        "52 8b4618",  # push rdx; mov eax, si_syscall
+        "488b7a68 488b7270 4c8b5238 4c8b4228 448b4a30",  # restore rdi, rsi, r10, r8 and r9d
+        f"48b9 {literal(REPEATED << 32)} 4909c9",  # mov rcx, REPEATED << 32; or r9, rcx
+        "488b9288000000 0f05 5a",  # restore rdx; syscall; pop rdx
+    )
+    return load_code(
+        assemble(
+            "837e0400 7417",  # cmp si_errno, 0; je to the handler
+            "57 56 52",  # push rdi, rsi, rdx
+            f"48b8 {literal(address_of(ctypes.pythonapi.PyGILState_GetThisThreadState))} ffd0",  # call it
+            "5a 5e 5f",  # pop rdx, rsi, rdi
+            "4885c0 740c",  # test rax, rax; je past the handler
+            f"48b8 {literal(handler)} ffe0",  # mov rax, handler; jmp rax
+            f"48b8 {literal(ctypes.addressof(_flag))} c60001",  # mov rax, &_flag; mov byte [rax], 1
+            f"31c0 837e04{SYNC:02x} 74{len(repeat):02x}",  # xor eax, eax; cmp si_errno, SYNC; je past the repeat
+            repeat.hex(),
+            "48898290000000 c3",  # store rax as the result; ret
         )
     )
-    return load_code(code)
-
-
-def watch() -> None:
-    """Tell the journal of the syncs that the handler records from now on."""
-
-    def report() -> None:
-        if _has_synced.value:
-            JOURNAL.on_c_sync()
-
-    LINK.before_wait.append(report)

@@ -15,36 +15,38 @@ import os
 import struct
 import sys
 from _socket import AF_UNIX, SOCK_STREAM
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
+from fcntl import F_DUPFD, F_DUPFD_CLOEXEC
 from functools import partial
 from signal import SIG_SETMASK, SIGKILL, SIGSYS
 from typing import Any, Final, NamedTuple
 
 from ...disks.tree import TEMPORARY
 from ..core.c_calls import call_from_c
+from ..core.callbacks import try_make_callback
 from ..core.fatal import refuse_from_any_thread
 from ..core.link import LINK
 from ..core.paths import is_system_socket
 from ..core.scheduler import SCHEDULER
-from ..disk.syncs import C_SYNCS, JOURNAL
+from ..disk.syncs import C_SYNCS, JOURNAL, OPENED_BY_PYTHON, RWF_DSYNC, RWF_SYNC
 from . import c_syncs
 from .refusals import NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, THREAD_SOCKET
 
 
 class Architecture(NamedTuple):
-    """A column of `NUMBERS`, the kernel's `AUDIT_ARCH` value, and the offsets of two registers in `ucontext_t`."""
+    """A column of `NUMBERS`, the kernel's `AUDIT_ARCH` value, and the offsets of registers in `ucontext_t`."""
 
     column: int
     identifier: int
     result_offset: int
-    second_argument_offset: int
+    argument_offsets: tuple[int, ...]
 
 
 ARCHITECTURES: Final = {
-    "x86_64": Architecture(0, 0xC000003E, 144, 112),
-    "aarch64": Architecture(1, 0xC00000B7, 184, 192),
+    "x86_64": Architecture(0, 0xC000003E, 144, (104, 112, 136, 56, 40, 48)),
+    "aarch64": Architecture(1, 0xC00000B7, 184, (184, 192, 200, 208, 216, 224)),
 }
 NUMBERS: Final = {
     "socket": (41, 198),
@@ -62,7 +64,22 @@ NUMBERS: Final = {
     "pidfd_send_signal": (424, 424),
     "rt_sigprocmask": (14, 135),
     "io_uring_setup": (425, 425),
+    "io_submit": (209, 2),
+    "open": (2, None),
     "openat": (257, 56),
+    "openat2": (437, 437),
+    "dup": (32, 23),
+    "dup2": (33, None),
+    "dup3": (292, 24),
+    "fcntl": (72, 25),
+    "write": (1, 64),
+    "pwrite64": (18, 68),
+    "writev": (20, 66),
+    "pwritev": (296, 70),
+    "pwritev2": (328, 287),
+    "sendfile": (40, 71),
+    "copy_file_range": (326, 285),
+    "splice": (275, 76),
     "fsync": (74, 82),
     "fdatasync": (75, 83),
     "msync": (26, 227),
@@ -80,15 +97,17 @@ ADVICE: Final = {
 # From the kernel's headers.
 LOAD, JUMP_IF_EQUAL, JUMP_IF_AT_LEAST, AND, RETURN = 0x20, 0x15, 0x35, 0x54, 0x06
 NUMBER, ARCHITECTURE, FIRST_ARGUMENT, SECOND_ARGUMENT, THIRD_ARGUMENT = 0, 4, 16, 24, 32  # offsets in `seccomp_data`
+SIXTH_ARGUMENT, SIXTH_UPPER_HALF = 56, 60
 PR_SET_PDEATHSIG, PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, MODE_FILTER = 1, 22, 38, 2
 AF_NETLINK, SOCK_TYPE_MASK, CLONE_THREAD, SA_SIGINFO = 16, 0xF, 0x10000, 4
 SA_NODEFER: Final = 1 << 30
 X86_SECCOMP_CALL, SET_MODE_FILTER, FILTER_FLAG_TSYNC = 317, 1, 1
-SYSCALL_OFFSET: Final = 24  # in `siginfo_t`
+DATA_OFFSET, SYSCALL_OFFSET = 4, 24  # in `siginfo_t`
 INSTRUCTION: Final = struct.Struct("HBBI")
 ALLOW: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x7FFF0000)
 TRAP: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x30000)
-TRAP_SYNC: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x30000 | c_syncs.MARK)
+TRAP_SYNC: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x30000 | c_syncs.SYNC)
+TRAP_FILE_CALL: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x30000 | c_syncs.FILE_CALL)
 
 
 def _skip(error: int) -> bytes:
@@ -133,6 +152,33 @@ _libc: Final[Any] = ctypes.CDLL(None)
 real_pid: Final[Callable[[], int]] = _libc.getpid
 
 
+def _disk_rules() -> dict[str, bytes]:
+    """Return the rules that trap each sync, and each call that may lead to one."""
+    descriptors = c_syncs.SYNCHRONOUS
+
+    def if_synchronous(index: int, code: bytes = TRAP_FILE_CALL) -> bytes:
+        return when(FIRST_ARGUMENT + 8 * index, descriptors.start, code, (1 << 32) - len(descriptors))
+
+    def if_any(field: int, values: Iterable[int], mask: int = 0) -> bytes:
+        return b"".join(when(field, value, TRAP_FILE_CALL, mask) for value in values)
+
+    rules = dict.fromkeys(sorted(C_SYNCS), TRAP_SYNC)
+    rules["msync"] = when(THIRD_ARGUMENT, c_syncs.MS_SYNC, TRAP_SYNC, c_syncs.MS_SYNC)
+    rules |= {name: if_synchronous(index) for name, index in c_syncs.WRITES.items()}
+    rules["pwritev2"] += if_any(SIXTH_ARGUMENT, (RWF_DSYNC, RWF_SYNC, RWF_DSYNC | RWF_SYNC), RWF_DSYNC | RWF_SYNC)
+    rules |= dict.fromkeys(c_syncs.COPIES, if_synchronous(0))
+    rules["fcntl"] = if_synchronous(0, if_any(SECOND_ARGUMENT, (F_DUPFD, F_DUPFD_CLOEXEC)))
+    rules["open"] = if_any(SECOND_ARGUMENT, [os.O_DSYNC], os.O_DSYNC | OPENED_BY_PYTHON)
+    rules["openat"] = if_any(THIRD_ARGUMENT, [os.O_DSYNC], os.O_DSYNC | OPENED_BY_PYTHON)
+    rules["openat2"] = rules["io_submit"] = TRAP_FILE_CALL  # a filter cannot read their flags
+    return {name: when(SIXTH_UPPER_HALF, c_syncs.REPEATED, ALLOW) + code for name, code in rules.items()}
+
+
+def is_for_disk(info: int) -> bool:
+    """Return whether one of `_disk_rules` has trapped a call, given the address of `siginfo_t`."""
+    return bool(ctypes.c_int.from_address(info + DATA_OFFSET).value)
+
+
 @dataclass
 class Traps:
     """Connects this module with `drivers`, which imports it.
@@ -140,12 +186,12 @@ class Traps:
     Attributes:
         has_c_sockets: Whether the sockets of C code can be simulated on this computer.
         on_first_socket: Answers that call, given the addresses of `siginfo_t` and `ucontext_t`. `libraries` sets it.
-        refuse: The signal handler for a call that `drivers` does not simulate.
+        handle_other: The signal handler for a call that `drivers` does not simulate.
     """
 
     has_c_sockets: bool = False
     on_first_socket: Callable[[int, int], None] = lambda *_: None
-    refuse: Callable[[int, int, int], None] = lambda *_: None
+    handle_other: Callable[[int, int, int], None] = lambda *_: None
 
 
 TRAPS: Final = Traps()
@@ -168,13 +214,26 @@ class _Filters:
         to_itself = when(FIRST_ARGUMENT, real_pid(), ALLOW) + TRAP  # as in `abort`
         rules = {**MACHINE_RULES, "tgkill": to_itself}
         is_python = not LINK.passed_descriptors
+        follows_syncs = JOURNAL.is_active and is_python
+        if follows_syncs:
+            rules |= _disk_rules()
         if is_python:  # these are the flags of libc's `tmpfile`, since Python would add `O_CLOEXEC`
-            rules["openat"] = when(THIRD_ARGUMENT, os.O_TMPFILE | os.O_RDWR | os.O_EXCL, TRAP) + ALLOW
-        if JOURNAL.is_active and is_python:
-            rules |= dict.fromkeys(sorted(C_SYNCS), TRAP_SYNC)
-            c_syncs.watch()
+            if_tmpfile = when(THIRD_ARGUMENT, os.O_TMPFILE | os.O_RDWR | os.O_EXCL, TRAP)
+            rules["openat"] = rules.get("openat", b"") + if_tmpfile + ALLOW
         if not self._add(rules):
             _note_missing()
+        elif follows_syncs:
+            c_syncs.follow()
+            self._keep_exceptions()
+
+    def _keep_exceptions(self) -> None:
+        """Set a handler that keeps an exception which is being raised, since a destructor may sync meanwhile."""
+
+        def on_trap(signal: int, info: int, context: int) -> None:
+            self.on_trap(signal, info, context)
+
+        if self._architecture is ARCHITECTURES["x86_64"] and (handler := try_make_callback(on_trap)):
+            set_handler(handler)
 
     def _add(self, rules: Mapping[str, bytes]) -> bool:
         numbered = {number: code for name, code in rules.items() if (number := self._numbers[name])}
@@ -185,9 +244,9 @@ class _Filters:
         number = ctypes.c_int.from_address(info + SYSCALL_OFFSET).value
         name = next(name for name, each in self._numbers.items() if each == number)
         result = ctypes.c_long.from_address(context + self._architecture.result_offset)
-        if name in C_SYNCS:  # where `c_syncs` cannot answer first
-            JOURNAL.on_c_sync()
-            result.value = 0
+        arguments = [ctypes.c_long.from_address(context + each).value for each in self._architecture.argument_offsets]
+        if is_for_disk(info):
+            result.value = c_syncs.answer(name, number, arguments)
             return
         if name == "openat":  # `tmpfile` ignores TMPDIR, so Landlock would fail it
             folder = os.fsencode(LINK.folder + TEMPORARY)
@@ -203,8 +262,7 @@ class _Filters:
                 TRAPS.on_first_socket(info, context)
                 return
         if name == "connect":
-            address = ctypes.c_ulong.from_address(context + self._architecture.second_argument_offset).value
-            path = ctypes.string_at(address + 2) if address else b""
+            path = ctypes.string_at(arguments[1] + 2) if arguments[1] else b""
             if is_system_socket(path):
                 result.value = -errno.ENOENT
                 return
@@ -229,7 +287,7 @@ def add_filter_to_all_threads(rules: Mapping[int, bytes]) -> bool:
 def set_handler(address: int) -> None:
     """Make a C function handle the traps. While it waits, destructors and new threads may be trapped too."""
     if os.uname().machine == "x86_64":
-        address = c_syncs.wrap_handler(address, ARCHITECTURES["x86_64"].result_offset) or address
+        address = c_syncs.wrap_handler(address) or address
     _libc.sigaction(SIGSYS, struct.pack("P128xiP", address, SA_SIGINFO | SA_NODEFER, 0), None)
 
 
@@ -254,7 +312,7 @@ def install() -> None:
     filters = architecture and _Filters(architecture)
     if filters and filters.confine_server():
         TRAPS.has_c_sockets = architecture is ARCHITECTURES["x86_64"]
-        TRAPS.refuse = filters.on_trap
+        TRAPS.handle_other = filters.on_trap
         LINK.at_boot.append(filters.confine_machine)
     else:
         LINK.at_boot.append(_note_missing)

@@ -6,19 +6,24 @@ import fcntl
 import json
 import mmap
 import os
+import resource
 import shutil
 import signal
 import socket
 import sqlite3
+import struct
 import sys
 import tempfile
 import threading
 import time
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 
 PORT = 8080
-FSYNC_CALL = 74  # on x86-64
+LIBC = ctypes.CDLL(None)
+RWF_DSYNC = 2
 
 
 def sync(name):
@@ -158,13 +163,86 @@ def synchronous():
 
 
 def create_in_c(name):
-    ctypes.CDLL(None).creat(name.encode(), 0o600)
+    LIBC.creat(name.encode(), 0o600)
 
 
-def sync_in_c(name):
-    """Sync a file that Python has created, by a system call that no name reveals."""
-    with Path(name).open("wb") as file:
-        assert ctypes.CDLL(None).syscall(FSYNC_CALL, file.fileno()) == 0
+def write_in_c(name, text, *calls, flags=0):
+    """Overwrite the start of a file, and pass its descriptor to each of these functions of libc."""
+    descriptor = LIBC.open(name.encode(), os.O_WRONLY | os.O_CREAT | flags, 0o600)
+    assert LIBC.write(descriptor, text.encode(), len(text)) == len(text)
+    for call in (*calls, "close"):
+        assert getattr(LIBC, call)(descriptor) >= 0
+
+
+def write_synchronously_in_c(name, text, *calls):
+    write_in_c(name, text, *calls, flags=os.O_DSYNC | os.O_NOCTTY)
+
+
+def write_with_flag_in_c(name):
+    data = ctypes.create_string_buffer(b"1")
+    vector = struct.pack("PN", ctypes.addressof(data), 1)
+    assert LIBC.pwritev2(LIBC.creat(name.encode(), 0o600), vector, 1, ctypes.c_long(0), RWF_DSYNC) == 1
+
+
+def sync_map_in_c(name):
+    with Path(name).open("r+b") as file, mmap.mmap(file.fileno(), 0) as memory:
+        memory[:1] = b"2"
+        assert LIBC.msync(ctypes.byref(ctypes.c_char.from_buffer(memory)), 1, mmap.MS_SYNC) == 0
+
+
+def open_socket_in_c():
+    assert LIBC.socket(socket.AF_INET, socket.SOCK_STREAM, 0) >= 0
+
+
+def pass_real_time():
+    LIBC.usleep(30_000)
+
+
+def in_c(call, *names):
+    assert getattr(LIBC, call)(*map(str.encode, names)) == 0
+
+
+def link_unnamed(name):
+    descriptor = os.open(".", os.O_TMPFILE | os.O_WRONLY)
+    os.write(descriptor, b"1")
+    os.fsync(descriptor)
+    assert LIBC.linkat(-100, b"/proc/self/fd/%d" % descriptor, -100, name.encode(), 0x400) == 0  # AT_SYMLINK_FOLLOW
+
+
+def fail_to_remove(name):
+    with suppress(NotADirectoryError):
+        Path(name).rmdir()
+
+
+def sync_while_raising(name):
+    class Closer:
+        __del__ = staticmethod(partial(LIBC.fsync, os.open(name, os.O_RDONLY)))
+
+    with suppress(ZeroDivisionError):
+        max(Closer(), 1 / 0)
+
+
+def limit_descriptors():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256))
+
+
+def in_c_thread(function, argument):
+    """Call a function of libc in a thread without Python, and wait for it while holding the GIL."""
+    thread, result = ctypes.c_ulong(), ctypes.c_long()
+    LIBC.pthread_create(ctypes.byref(thread), None, getattr(LIBC, function), ctypes.c_long(argument))
+    ctypes.PyDLL(None).pthread_join(thread, ctypes.byref(result))
+    return result.value
+
+
+def sync_in_c_thread(name):
+    assert in_c_thread("fsync", os.open(name, os.O_RDONLY)) == 0
+
+
+def write_synchronously_in_c_thread(name):
+    LIBC.fdopen.restype = ctypes.c_long
+    stream = LIBC.fdopen(LIBC.open(name.encode(), os.O_WRONLY | os.O_APPEND | os.O_DSYNC), b"a")
+    LIBC.fputs(b"2", ctypes.c_long(stream))
+    assert in_c_thread("fflush", stream) == 0
 
 
 def bind_socket():

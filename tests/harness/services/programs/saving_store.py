@@ -22,8 +22,10 @@ def stop(*_):
 def start(behavior, _machine):
     if behavior == "forgets at SIGTERM":
         signal.signal(signal.SIGTERM, stop)
-    if behavior == "has a file of C code":
-        os.close(ctypes.CDLL(None).creat(b"other", 0o600))
+    if behavior == "syncs in a thread of C code":
+        libc, thread = ctypes.CDLL(None), ctypes.c_ulong()
+        libc.pthread_create(ctypes.byref(thread), None, libc.fsync, ctypes.c_long(os.open(".", os.O_RDONLY)))
+        libc.pthread_join(thread, None)
     os.sync()
     listener = socket.create_server(("", 80))
     while True:
@@ -57,6 +59,6 @@ def describe(behavior, **options):
 
 NO_SYNC = describe("never syncs")
 FORGETS = describe("forgets at SIGTERM")
-C_CODE = describe("has a file of C code")
+C_CODE = describe("syncs in a thread of C code")
 NO_FILE_TO_DAMAGE = describe("correct", faults=[*DEFAULT_FAULTS, "rot"], rot_files="*.log")
 NEVER_CRASHES = describe("never syncs", never_crash="n1")

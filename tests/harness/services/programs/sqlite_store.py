@@ -1,6 +1,5 @@
 """A register in SQLite, whose threads share one connection. The settings are its pragmas."""
 
-import ctypes
 import json
 import socket
 import socketserver
@@ -28,11 +27,6 @@ def start(machine):
     socketserver.ThreadingUDPServer(("", 53), Handler).serve_forever()
 
 
-def start_with_c_file(machine):
-    ctypes.CDLL(None).creat(b"data", 0o600)
-    start(machine)
-
-
 def perform(_, call):
     with socket.socket(type=socket.SOCK_DGRAM) as client:
         client.sendto(json.dumps(call.argument).encode(), (call.node, 53))
@@ -44,4 +38,3 @@ EXTRA = replace(DEFAULT, settings={"synchronous": "extra"})
 OFF = replace(DEFAULT, settings={"synchronous": "off"})
 WAL_FULL = replace(DEFAULT, settings={"journal_mode": "wal", "synchronous": "full"})
 WAL_NORMAL = replace(DEFAULT, settings={"journal_mode": "wal", "synchronous": "normal"})
-WRITTEN_IN_C = replace(EXTRA, start=start_with_c_file, faults="power-loss")

@@ -35,7 +35,7 @@ if not Path("started").exists():
     Path("started").write_text(json.dumps(time.time()))
     Path("started").chmod(0o600)
     if "native" in sys.argv:
-        ctypes.CDLL(None).creat(b"native", 0o644)
+        os.write(ctypes.CDLL(None).creat(b"native", 0o644), b"1")
     os.link("started", "hard")
     Path("soft").symlink_to(Path("started").absolute())
 signal.signal(signal.SIGTERM, stop)
