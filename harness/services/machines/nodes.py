@@ -481,8 +481,8 @@ class ServiceNode:
         # After a restart, the cause is usually what a crash left in the files. The checker decides whether it recovers.
         # An exception during a shutdown is only listed too, since the process was to end anyway.
         # A library may react to a fault with any exception, and the user cannot fix its code.
-        is_librarys = self._ends_in_library and self.name in self.context.peers and self._has_fault_occurred
-        if self._is_restarted or self._has_sigterm or is_librarys:
+        is_library_crash = self._ends_in_library and self.name in self.context.peers and self._has_fault_occurred
+        if self._is_restarted or self._has_sigterm or is_library_crash:
             error = replace(error, is_programming_error=False)
         return ReportedError(error)
 
