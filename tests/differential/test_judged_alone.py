@@ -164,7 +164,9 @@ def proves_itself(history: History, **asked: Any) -> bool:
             again = assess(story.without(anomaly.beside), **asked).verdict
             assert isinstance(again, Refuted), shown
         is_implied = verdict.method.startswith("implication")  # a stale read is not linearizable, either
-        assert is_implied or (alone is story and has_other_source) or again.anomaly.kind == anomaly.kind, shown
+        # One read of an array may be that of a set or of a register. Both refute it, each in its own terms.
+        may_differ = alone is story and (has_other_source or again.model != verdict.model)
+        assert is_implied or may_differ or again.anomaly.kind == anomaly.kind, shown
     return True
 
 
