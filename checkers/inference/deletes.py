@@ -14,7 +14,7 @@ from .decisions import checked, ignored, unchecked
 from .grammar import is_empty, is_success_status, split_key
 from .results import set_aside_results
 from .stored import StoredValues, initial_values
-from .view import Mask, OperationView
+from .view import NOTHING, Mask, OperationView
 
 
 def drop_delete_values(view: OperationView, model: Model[Any] | None) -> None:
@@ -90,6 +90,8 @@ def interpret_delete_results(view: OperationView, *, is_store: bool) -> Replies:
         set_aside_results(view, "delete", may_be_false=True)
         return Replies()
     rows = view.has_action("delete") & view.is_ok
+    silent = rows & view.has_type(view.result, *NOTHING)
+    rows &= ~silent
     others = rows & ~_has_result(view, rows, results) & (not _is_redis_delete(view))
     view.apply(checked("result", "it says whether the key existed"), rows & ~others)
     reason = "the other deletes return 0 or 1, and no other count is possible for one key"
@@ -97,7 +99,8 @@ def interpret_delete_results(view: OperationView, *, is_store: bool) -> Replies:
         "result", reason, "if it is a version, do not record it; if several keys are deleted, record a delete for each"
     )
     view.apply(decision, others, result=view.column_of(others, [None]))
-    return Replies(delete=results, is_partial=bool(others.any()))
+    view.apply(ignored("result", "it is an acknowledgement"), silent, result=view.column_of(silent, [None]))
+    return Replies(delete=results, is_partial=bool((others | silent).any()))
 
 
 def reported_results(view: OperationView) -> tuple[int, int] | None:
@@ -109,7 +112,7 @@ def reported_results(view: OperationView) -> tuple[int, int] | None:
     rows = view.has_action("delete") & view.is_ok
     if (view.result[rows] == view.raw_argument[rows]).all() or (view.result[rows] == view.key[rows]).all():
         return None
-    if view.results("delete") == {bool} and False in view.distinct_results("delete"):
+    if view.results("delete") - NOTHING == {bool} and False in view.distinct_results("delete"):
         return False, True
     if view.results("delete") != {int}:
         return None

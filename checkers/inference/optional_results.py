@@ -21,23 +21,25 @@ from ...histories.coverage import CoverageEntry
 from ...histories.event import MISSING, Kind
 from ...histories.header import OPTIONAL_RESULTS
 from ...histories.history import History
-from ...histories.values import Map, Value
+from ...histories.values import Map, Value, same
 from ...specs.model import Model, acknowledgements
 from ...specs.objects.element_set import ElementSet
 from ...specs.objects.kv import KeyValue
 from ...specs.objects.multiset import Multiset
 from ...specs.objects.registry import MODELS
 from ...specs.workloads.base import is_result_required
-from .decisions import Decision, ignored, interpreted, unchecked
+from .decisions import Decision, Indices, ignored, interpreted, unchecked
 from .deletes import reported_results
 from .grammar import NOT_FOUND, means_absent
 from .results import is_plain_acknowledgement, may_be_refusal
+from .stored import initial_values
 from .view import NOTHING, Mask, OperationView
 lazy from .readings import is_refuted
 lazy from .workloads import KnownWorkload
 
 _REMOVALS: Final = ("delete", "remove")
 _REPORTERS: Final = ("add", *_REMOVALS)
+_REPORTING_MODELS: Final = (ElementSet, KeyValue)
 
 
 def is_interpreted(model: Model[Any]) -> bool:
@@ -59,9 +61,10 @@ def set_aside_optional_results(
             # Inference would take a constant false for a report at once, and refute a client that means nothing by it.
             rows = view.has_action(action) & view.has_type(view.result, bool)
             view.apply(interpreted("result", "treated as 0", ""), rows, result=view.column_of(rows, [0]))
-        elif (flag := _find_flag_beside_null(view, model, action)) is not None:
-            rows = view.has_action(action) & view.has_type(view.result, bool, int)
-            view.apply(interpreted("result", "treated as a flag", ""), rows, result=view.column_of(rows, [flag]))
+        elif type(model) in _REPORTING_MODELS and action in _REPORTERS and _returns_besides_null(view, action, 1):
+            # Inference would leave it unchecked, as a possible old value. Old values are accepted here.
+            rows = view.has_action(action) & view.has_type(view.result, int)
+            view.apply(interpreted("result", "treated as a flag", ""), rows, result=view.column_of(rows, [True]))
         elif _reports_presence(view, model, action):
             decision = _accepted("it seems to say whether a value was there before, which the model does not check")
             view.apply(decision, view.has_action(action) & view.is_ok, result=MISSING)
@@ -82,14 +85,16 @@ def set_aside_optional_results(
 def _find_possible_reports(view: OperationView, model: Model[Any]) -> set[str]:
     """Return the actions whose flags are left to inference, which checks them or records them as unchecked.
 
-    These return both flags among other results, or only true although the set's other update returns both flags.
+    These return both flags among other results, null or false from a removal, or only true although the set's other
+    update returns both flags.
     """
-    if type(model) not in {ElementSet, KeyValue}:
+    if type(model) not in _REPORTING_MODELS:
         return set()
     varying = {action for action in _REPORTERS if _has_both_flags(view, action)}
     mixed = {action for action in varying if len(view.results(action)) > 1}
     if bool in view.results("add"):  # its false may be a refusal
         mixed.discard("add")
+    mixed |= {action for action in _REMOVALS if _returns_besides_null(view, action, False)}
     if type(model) is KeyValue or not varying:
         return mixed
     return mixed | {action for action in {*_REPORTERS} - varying if _returns_only_true(view, action)}
@@ -145,10 +150,38 @@ def _reports_presence(view: OperationView, model: Model[Any], action: str) -> bo
 
 
 def _fits_neither_meaning(view: OperationView, model: Model[Any], action: str) -> bool:
-    """Return whether a set's adds are wrong as reports of changes, and their counts suggest the opposite meaning."""
-    if type(model) is not ElementSet or not _marks_creation(view, action, flag=False, by_element=True):
+    """Return whether a set's adds are wrong as reports of changes, but may say whether the element was there before."""
+    if type(model) is not ElementSet or action != "add" or not _returns_flags(view, action):
         return False
-    return not _may_mark_new_elements(view, model, flag=True)
+    return _first_adds_may_return_false(view, model) and not _may_mark_new_elements(view, model, flag=True)
+
+
+def _first_adds_may_return_false(view: OperationView, model: ElementSet) -> bool:
+    """Return whether, for each new element, some add that can have been the first did not return true.
+
+    Under every consistency model, the first add finds the element absent. Later ones may too, at other replicas.
+    """
+    initial = [*initial_values(view, model)]
+    elements = view.distinct(view.argument[view.has_action("add")])
+    adds = view.has_action("add") & ~view.has_outcome(Kind.FAIL)
+    adds &= view.among(view.argument, (code for code, each in elements.items() if each not in initial))
+    completed = adds & view.is_ok
+    targets = _targets(view, by_element=True)
+
+    first_ends: dict[int, int] = {}
+    for target, end in zip(targets[completed].tolist(), view.pairing.ended[completed].tolist(), strict=True):
+        first_ends[target] = min(end, first_ends.get(target, end))
+
+    true_codes = (code for code, each in view.distinct(view.result[completed]).items() if each)
+    others = adds & ~(completed & view.among(view.result, true_codes))
+    starts = zip(targets[others].tolist(), view.pairing.began[others].tolist(), strict=True)
+    explained = {target for target, start in starts if start <= first_ends.get(target, start)}
+    return explained >= first_ends.keys()
+
+
+def _targets(view: OperationView, *, by_element: bool) -> Indices:
+    """Return a number for the key of each operation, or for its key and its element."""
+    return (view.key.astype(np.int64) << 32) + (view.argument if by_element else 0)
 
 
 def _may_mark_new_elements(view: OperationView, model: ElementSet, *, flag: bool) -> bool:
@@ -169,10 +202,10 @@ def _marks_creation(view: OperationView, action: str, *, flag: bool, by_element:
     """Return whether a write returns `flag` once for each key or element, and again only as often as that is removed."""
     if action in _REMOVALS or not (view.has_keys or by_element) or not _returns_flags(view, action):
         return False
-    targets = (view.key.astype(np.int64) << 32) + (view.argument if by_element else 0)
+    targets = _targets(view, by_element=by_element)
     writes = view.has_action(action)
     codes = (code for code, each in view.distinct(view.result[writes]).items() if each == flag)
-    initial = view.header.initial if by_element and isinstance(view.header.initial, tuple) else ()
+    initial = [*initial_values(view, None)] if by_element else []
     initial_codes = (code for code, each in view.distinct(view.argument[writes]).items() if each in initial)
     flagged, written, excused, removed = (
         Counter(targets[rows].tolist())
@@ -197,16 +230,10 @@ def _returns_one_flag(view: OperationView, action: str) -> bool:
     return (types, results) in (({bool}, [False]), ({int}, [0]), ({int}, [1]))
 
 
-def _find_flag_beside_null(view: OperationView, model: Model[Any], action: str) -> bool | None:
-    """Return the one flag of an action whose other results are null, if inference can check it as a report."""
-    if action not in _REPORTERS or type(model) not in {ElementSet, KeyValue} or not view.results(action) & NOTHING:
-        return None
-    match [each for each in view.distinct_results(action) if type(each) not in NOTHING]:
-        case [1] if int in view.results(action):  # true stays an acknowledgement
-            return True
-        case [False] if action == "remove":
-            return False
-    return None
+def _returns_besides_null(view: OperationView, action: str, result: Value) -> bool:
+    """Return whether some calls return null, and all others `result`."""
+    others = [each for each in view.distinct_results(action) if type(each) not in NOTHING]
+    return bool(view.results(action) & NOTHING) and len(others) == 1 and same(others[0], result)
 
 
 def reports_changes(view: OperationView, model: Model[Any], action: str) -> bool:
