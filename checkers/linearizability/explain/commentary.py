@@ -148,4 +148,4 @@ def format_omissions(example: Counterexample, background: Background, pending: i
     elif pending:
         yield f"{pending:,} pending operations are not listed; they do not explain the result either."
     if not example.minimal:
-        yield "The counterexample may not be minimal: shrinking reached its step limit."
+        yield "The counterexample may not be minimal."

@@ -74,7 +74,7 @@ class Counterexample(msgspec.Struct, frozen=True):
         sources: The subset that wrote what `last` read, transitively.
         allowed_results: The results that `last` could have returned, or None if they are unknown.
         pending_removed: The number of pending operations that were removed. They may allow more results, but not the actual one.
-        minimal: Whether no single operation can be removed. False if shrinking reached its step limit.
+        minimal: Whether no single operation can be removed. False if shrinking reached its step limit, or was undone.
         is_anchored: Whether the search started from an operation that determines the state.
         starts: The codes of the states from which it was searched.
         writers: The index of `parts` by the values that they write.
