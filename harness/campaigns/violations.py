@@ -31,7 +31,7 @@ class Violation(msgspec.Struct, frozen=True, omit_defaults=True):
 
     Attributes:
         claim, kind: The claim and the kind of anomaly.
-        headline: The first line of the explanation. For a service's function, its message follows.
+        headline: The first line of the explanation, unless the checker gives a `headline` in its evidence.
         check: The checker that failed, if the claim is composite, or else "".
         failure: The id of the failure if this is the run's first violation.
     """
@@ -60,8 +60,7 @@ class Refutation(NamedTuple):
 
     def summarize(self, system: System | None) -> Violation:
         anomaly, failure = self.verdict.anomaly, self.identify(system)
-        lines = anomaly.explanation[: 2 if self.verdict.checker in {"always", "eventually"} else 1]
-        headline = " ".join([*lines[:1], *map(str.strip, lines[1:])])
+        headline = str(self.verdict.evidence.get("headline") or next(iter(anomaly.explanation), ""))
         return Violation(self.prop.claim, anomaly.kind, headline, self.check, failure)
 
     def identify(self, system: System | None) -> str:
