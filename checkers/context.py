@@ -64,8 +64,12 @@ def make_self_contained(
     if is_shown and (len(displayed) == len(minimal) or is_refuted(minimal)):
         return replace(verdict, anomaly=replace(anomaly, history=minimal))
     context = _find_context(history, displayed, is_refuted)
-    part = _subhistory(history, minimal, (*displayed.operations, *context))
-    return replace(verdict, anomaly=_with_context(anomaly, context, part)) if is_refuted(part) else verdict
+    # The checker's own counterexample may have further operations, which make the inference doubt again.
+    for base in (minimal, displayed):
+        part = _subhistory(history, base, (*displayed.operations, *context))
+        if is_refuted(part):
+            return replace(verdict, anomaly=_with_context(anomaly, context, part))
+    return verdict
 
 
 def _is_refuted_by(check_part: PartChecker, part: History, kind: str | None) -> bool:

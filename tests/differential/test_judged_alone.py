@@ -164,9 +164,7 @@ def proves_itself(history: History, **asked: Any) -> bool:
             again = assess(story.without(anomaly.beside), **asked).verdict
             assert isinstance(again, Refuted), shown
         is_implied = verdict.method.startswith("implication")  # a stale read is not linearizable, either
-        # One read of an array may be that of a set or of a register. Both refute it, each in its own terms.
-        may_differ = alone is story and (has_other_source or again.model != verdict.model)
-        assert is_implied or may_differ or again.anomaly.kind == anomaly.kind, shown
+        assert is_implied or (alone is story and has_other_source) or again.anomaly.kind == anomaly.kind, shown
     return True
 
 
@@ -212,3 +210,8 @@ def test_so_are_those_of_replicas_that_do_not_come_together(seeds) -> None:
 
 def test_a_story_keeps_the_read_that_shows_the_start() -> None:
     assert proves_itself(random_history("register with cas", 604193119))
+
+
+@pytest.mark.parametrize("seed", [452782932, 7000037])
+def test_a_phantom_keeps_the_operations_that_show_a_set(seed: int) -> None:
+    assert proves_itself(random_history("set of writes", seed))
