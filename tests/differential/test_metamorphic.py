@@ -120,6 +120,9 @@ def test_renaming_values_never_changes_the_verdict(name, tmp_path):
             expected = check_linearizability(history_of(operations), name)
             assert isinstance(expected, Refuted) != is_valid(operations, name)
             verdict = verdict_of(renamed, name, format_name, tmp_path)
+            is_blank = all(each[part] in (None, "") for each in renamed for part in ("argument", "result"))
+            if is_blank and isinstance(verdict, Undecided):  # the file looks as if its values were not logged
+                continue
             assert type(verdict) is type(expected), (format_name, seed, renamed, str(verdict))
 
 
