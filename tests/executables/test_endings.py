@@ -214,6 +214,7 @@ def test_an_exit_refutes_after_the_report_of_a_runtime_error(run, line, is_refut
         pytest.param(["refused abort"], "", id="abort after a refused connection"),
         pytest.param(["refused sleep abort"], "", id="abort after a refused connection and a sleep"),
         pytest.param(["refused poll abort"], "SIGABRT at failing", id="abort after further input"),
+        pytest.param(["refused join abort"], "SIGABRT at failing", id="abort after another thread has woken it"),
         pytest.param(["refused nothing", "abort"], "SIGABRT at failing", id="error of another thread"),
         pytest.param(["eof abort"], "SIGABRT at failing", id="end of a stream without a fault"),
         pytest.param(["panic exit 101"], "panic at log.rs:15", id="panic"),

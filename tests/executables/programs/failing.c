@@ -98,6 +98,11 @@ static long perform(const char *line) {
     }
     ON("glance") return poll(0, 0, 0), perform(rest);
     ON("poll") return poll(0, 0, 1), perform(rest);
+    ON("join") {
+        pthread_t other;
+        pthread_create(&other, 0, (void *(*)(void *))(void (*)(void))usleep, (void *)1000);
+        return pthread_join(other, 0), perform(rest);
+    }
     ON("sleep") return usleep(1), perform(rest);
     ON("exit") exit(number);
     ON("await-sigterm") return signal(SIGTERM, _exit), pause();
