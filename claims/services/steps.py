@@ -85,7 +85,9 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
     if unreached := [each.name for each in entries if not each.count]:
         yield caveat(name=f"no fault reached {_list_first(unreached)}")
     if found.expiry and PAUSE in group.kinds:
-        yield caveat(name=f"no long stall was tried, since {found.expiry} even if a minute passes between calls")
+        pairs = _list_first([action if action == rival else f"{action} with {rival}" for action, rival in found.expiry])
+        failure = next(iter(found.expiry.values()))
+        yield caveat(name=f"no long stall was tried for {pairs}, since {failure} even if a minute passes between calls")
     if found.unlisted:
         yield caveat(name=f"other requests got only the random search: {_list_first(found.unlisted)}")
     if found.gap:

@@ -4,13 +4,14 @@ The first repeats trials with a held reply, and lists the steps that only conten
 
 The second is the control for long stalls. An idempotency key that expires after 30 s lets a rival repeat the work, just as
 an expired lease does. But it also does so if the minute passes *between* the two calls, when a lock would have been
-released. A service that fails then has data that expires by design, or a property that expects a short run, so a long
-stall would prove nothing about it.
+released. Two actions that fail then have data that expires by design, or a property that expects a short run, so a long
+stall would prove nothing about them.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from functools import cache
 from itertools import chain, zip_longest
 
 from msgspec.structs import replace
@@ -54,14 +55,26 @@ def probe_expiry(
     service: Service, probe: Probe, timing: ServiceTiming, found: StepList, finish: Callable[[Plan], Plan]
 ) -> StepList:
     """Return the steps with their `expiry`. `finish` gives a plan of trials its values and its ending."""
-    stalls = list_long_stalls(service, found, PAUSE)
-    if not stalls:
+
+    @cache
+    def try_control(stalls: tuple[Trial, ...]) -> str:
+        if not stalls:
+            return ""
+        # It has each sequence of calls, and skips as much time as any run of these long stalls.
+        distinct = list({(each.actions, each.step.needs_used_key): each for each in stalls}.values())
+        chosen = [*distinct, *stalls][: max(len(distinct), min(len(stalls), TRIALS_PER_RUN))]
+        plan = add_trials(probe.plan, service, [each._replace(fault=PAUSE) for each in chosen], found, timing)
+        return _describe_failure(probe, run_plan(finish(plan), probe.system))
+
+    stalls = tuple(list_long_stalls(service, found, PAUSE))
+    if not try_control(stalls):
         return found
-    # It has each sequence of calls, and skips as much time as any run of long stalls.
-    distinct = list({(each.step.action, each.step.needs_used_key, each.rival): each for each in stalls}.values())
-    chosen = [*distinct, *stalls][: max(len(distinct), min(len(stalls), TRIALS_PER_RUN))]
-    plan = add_trials(probe.plan, service, [each._replace(fault=PAUSE) for each in chosen], found, timing)
-    return found._replace(expiry=_describe_failure(probe, run_plan(finish(plan), probe.system)))
+    by_actions = group_by(stalls, lambda each: each.actions)
+    expiry = {actions: failure for actions, own in by_actions.items() if (failure := try_control(tuple(own)))}
+    others = tuple(each for each in stalls if each.actions not in expiry)
+    if failure := try_control(others):  # together, they skip more time
+        expiry |= {each.actions: failure for each in others}
+    return found._replace(expiry=expiry)
 
 
 def _describe_failure(probe: Probe, run: Run) -> str:

@@ -104,14 +104,14 @@ class StepList(NamedTuple):
     Attributes:
         gap: Why it has none or why they are not all, or "".
         unlisted: The requests that get no trial: changes when idle, and those that differ between calls.
-        expiry: What goes wrong if as much time passes between calls as long stalls skip, or "".
+        expiry: For an action and its rival, what goes wrong if the time of long stalls passes between their calls.
     """
 
     actions: Mapping[str, Action] = {}
     steps: Sequence[Step] = ()
     gap: str = ""
     unlisted: Sequence[str] = ()
-    expiry: str = ""
+    expiry: Mapping[tuple[str, str], str] = {}
 
 
 def with_own_key(sample: PlannedOperation, number: int) -> PlannedOperation:

@@ -50,6 +50,10 @@ class Trial(NamedTuple):
     fault: str
     rival: str = ""
 
+    @property
+    def actions(self) -> tuple[str, str]:
+        return self.step.action, self.rival
+
 
 def list_trials(service: Service, found: StepList, profile: str) -> list[tuple[Trial, ...]]:
     """Return for each run the trials that these faults allow. Those that most often reveal a bug come first."""
@@ -60,18 +64,20 @@ def list_trials(service: Service, found: StepList, profile: str) -> list[tuple[T
         if each.fault in allowed and (REPLY_HELD in allowed or not each.step.held_step)
     ]
     runs = list(batched(trials, TRIALS_PER_RUN, strict=False))
-    if not found.expiry:  # long stalls get runs of their own, so that they age nothing that another fault has left
-        runs += batched(list_long_stalls(service, found, profile), TRIALS_PER_RUN, strict=False)
-    return runs
+    # Long stalls get runs of their own, so that they age nothing that another fault has left.
+    stalls = list(batched(list_long_stalls(service, found, profile), TRIALS_PER_RUN, strict=False))
+    return [*runs[:1], *stalls[:1], *runs[1:], *stalls[1:]]  # a short campaign has both kinds
 
 
 def list_long_stalls(service: Service, found: StepList, profile: str) -> list[Trial]:
-    """Return the long stalls that these faults allow: one for each rival call that changes anything."""
+    """Return the long stalls that these faults allow: one for each rival that changes anything and lets nothing expire."""
     if PAUSE not in fault_kinds(service, profile):
         return []
     held = [each for each in _rank_trials(service, found) if each.fault == REPLY_HELD]
     writers = {step.action for step in found.steps if step.details.is_change and not step.is_shared}
-    return [each._replace(fault=LONG_STALL) for each in held if each.rival in writers]
+    return [
+        each._replace(fault=LONG_STALL) for each in held if each.rival in writers and each.actions not in found.expiry
+    ]
 
 
 def _rank_trials(service: Service, found: StepList) -> list[Trial]:

@@ -110,12 +110,12 @@ def draw():
 
 def test_the_random_search_follows_the_trials(draw):
     plans = [draw(number) for number in range(4)]
-    assert [len(each.faults) for each in plans[:3]] == [TRIALS_PER_RUN, 1, 4]
+    assert [len(each.faults) for each in plans[:3]] == [TRIALS_PER_RUN, 4, 1]
     assert [each.style == STEPS for each in plans] == [True, True, True, False]
 
 
 def test_long_stalls_have_runs_of_their_own(draw):
-    assert [{each.stall_ns for each in draw(number).faults} for number in range(3)] == [{0}, {0}, {60 * SECOND}]
+    assert [{each.stall_ns for each in draw(number).faults} for number in range(3)] == [{0}, {60 * SECOND}, {0}]
 
 
 @pytest.mark.parametrize(("profile", "kinds"), [(ALL, ["crash", "reply-lost"]), ("crash,reset", [])])
@@ -278,7 +278,7 @@ def test_a_bug_is_shrunk_to_its_trial_and_replays(run, upheld, name, fault, call
 @pytest.mark.parametrize(
     ("name", "marker", "fault", "faults"),
     [
-        ("UNFENCED", "stall", "a long stall: the reply to GET /read/last-? is held up, and 60 s pass", 1),
+        ("UNFENCED", "stall", "a long stall: 60 s pass, and the reply to GET /read/last-? is held up", 1),
         ("REPEATS", "waiter", "the reply to POST /add/waits-?/? is lost", 2),
     ],
     ids=["an expired lease", "a contended step"],
@@ -300,13 +300,23 @@ def test_a_bug_behind_a_lock_is_shrunk_to_its_trial_and_replays(upheld, name, ma
     [
         pytest.param("FENCED", "a long stall at 8 of 8", id="a lease with fencing"),
         pytest.param("SIGNED", "a long stall at 6 of 6", id="the clocks of clients and properties"),
-        pytest.param("IDEMPOTENT", "no long stall was tried, since results_differ fails", id="an idempotency key"),
-        pytest.param("CACHE", "no long stall was tried, since the results contradict the model", id="a cached value"),
+        pytest.param(
+            "IDEMPOTENT", "no long stall was tried for call, since results_differ fails", id="an idempotency key"
+        ),
+        pytest.param("CACHE", "since the results contradict the model", id="a cached value"),
     ],
 )
 def test_correct_code_whose_keys_expire_is_upheld(upheld, name, line):
     result = upheld("run", f"{LEASES}:{name}", "--executor", "inline", "--runs", "3")
     assert (result.status, line in words(result.out)) == (0, True), result.out
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+def test_a_key_that_expires_by_design_hides_no_lease_of_another_action(upheld):
+    result = upheld("run", f"{LEASES}:UNFENCED_AND_IDEMPOTENT", "--executor", "inline", "--runs", "3")
+    assert result.status == 1
+    assert "(no long stalls without `pause` in `faults`)" in words(result.out)
 
 
 @pytest.mark.slow

@@ -73,8 +73,16 @@ def keep(key, number):
     return change("cache", f"value-{key}", number) if int(number) else read(f"value-{key}")
 
 
+def sell(action, key, number):
+    return pay(key, number) if action == "pay" else take_ticket(key, number)
+
+
 def ask(call):
     return send("desk:8000", "POST", f"/{call.key}/{call.argument or 0}")
+
+
+def ask_by_action(call):
+    return send("desk:8000", "POST", f"/{call.action}/{call.key}/{call.argument}")
 
 
 def ask_signed(call):
@@ -87,7 +95,7 @@ def ask_cache(call):
 
 
 def results_differ(run):
-    tickets = [(call.key, call.result) for call in run.calls if call.result]
+    tickets = [(call.action, call.key, call.result) for call in run.calls if call.result]
     assert len(tickets) == len(set(tickets)), "a result was given twice"
     for call in run.calls:
         assert read(f"waits-{call.argument}") <= 1, "a wait was counted twice"
@@ -122,10 +130,12 @@ UNFENCED = describe("unfenced")
 FENCED = describe("fenced")
 REPEATS = describe("repeats", faults="delay,reset")
 IDEMPOTENT = describe("pay")
+UNFENCED_AND_IDEMPOTENT = describe("sell unfenced", ask_by_action, actions="ticket,pay")
 SIGNED = describe("hold", ask_signed, always=leases_do_not_overlap)
 CACHE = describe("keep", ask_cache, always=bool, model="kv", actions="get,put")
 
 if __name__ == "__main__":
     if "store" in sys.argv:
         serve(HTTPServer, 7000, store)
-    serve(ThreadingHTTPServer, 8000, {"pay": pay, "hold": hold, "keep": keep}.get(sys.argv[1], take_ticket))
+    handlers = {"pay": pay, "hold": hold, "keep": keep, "sell": sell}
+    serve(ThreadingHTTPServer, 8000, handlers.get(sys.argv[1], take_ticket))
