@@ -364,7 +364,7 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
         run.history, run.case, results, run.backend, assumed.starts, whole, is_summary=run.options.is_summary
     ):
         parts = [each.anomaly.history]
-        if assumed.starts and each.anomaly.beside:  # a write that is only listed may make the assumed start needless
+        if each.anomaly.beside and not run.options.is_summary:  # an operation that is only listed may explain the rest
             parts.append(run.history.only(each.anomaly.operations))
         if all(part is not None and _is_refuted_alone(part, run) for part in parts):
             return builder.refuted(each.anomaly, each.event, each.left_out)

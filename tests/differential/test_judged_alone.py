@@ -215,3 +215,11 @@ def test_a_story_keeps_the_read_that_shows_the_start() -> None:
 @pytest.mark.parametrize("seed", [452782932, 7000037])
 def test_a_phantom_keeps_the_operations_that_show_a_set(seed: int) -> None:
     assert proves_itself(random_history("set of writes", seed))
+
+
+@pytest.mark.parametrize(
+    ("workload", "seed"),
+    [("lock", 7000386), ("lock whose clients have names", 7000004), ("lock whose clients have names", 7000139)],
+)
+def test_the_background_of_a_story_does_not_explain_it(workload: str, seed: int) -> None:
+    assert proves_itself(random_history(workload, seed))

@@ -23,7 +23,7 @@ from ..prepare import Prepared, call_of, result_of, signature_of
 from ..result import StrategyResult
 from ..search.backend import Backend
 from ..transitions import START
-from .background import find_background
+from .background import Background, find_background
 from .forced import Forced, Unseen
 from .prefix import Part
 from .shrink import Counterexample, Shrinker
@@ -83,7 +83,7 @@ def explanations(
     *,
     is_summary: bool,
 ) -> Iterator[Explanation]:
-    """Yield a minimal counterexample for the earliest impossible event, then the unshrunk one as a fallback.
+    """Yield a minimal counterexample for the earliest impossible event, then fallbacks: without background, and unshrunk.
 
     `starts` maps the index of a subhistory to its possible initial state codes, if they differ from the model's.
     """
@@ -103,7 +103,9 @@ def explanations(
         part = smallest.prefix.subhistory([*smallest.others, smallest.last])
         confirm_anchored_counterexample([*map(backend.transitions.state, smallest.starts)], part, case.signatures)
     build = partial(_build_explanation, history, case, backend, whole, is_assumed=is_assumed, is_summary=is_summary)
-    yield build(smallest, shrinker.order(smallest))
+    order = shrinker.order(smallest)
+    yield build(smallest, order)
+    yield build(smallest, order, has_background=False)
     everything = shrinker.unshrink(smallest)
     yield build(everything, shrinker.order(everything))
 
@@ -142,11 +144,12 @@ def _build_explanation(
     *,
     is_assumed: bool,
     is_summary: bool,
+    has_background: bool = True,
 ) -> Explanation:
     position, event = example.prefix.failures_until, example.event.operation.completion
     assert event is not None
     forced = Forced(example, case.signatures, backend, whole.unseen(example), is_assumed=is_assumed)
-    background = find_background(example, case.signatures, backend, forced)
+    background = find_background(example, case.signatures, backend, forced) if has_background else Background()
     rejected = _find_rejected_write(whole.history, case.model, example)
     operations = {part.operation.invocation: part.operation for part in example.selected}
     related = (*(part.operation for part in background.parts), *(() if rejected is None else (rejected,)))

@@ -67,17 +67,21 @@ def find_releases(example: Counterexample, signatures: SignatureTable) -> Iterat
 def _unreleased(parts: Sequence[Part], lock: Mutex, signatures: SignatureTable) -> list[Part]:
     """Return, for each holder, its outermost acquire that none of the releases can have undone."""
     held: dict[Hashable, list[Part]] = {}
-    unmatched_until = -1.0
+    unmatched_until: dict[Hashable, float] = {}  # by owner; without owners, a release may free the lock of any process
+    is_owned = isinstance(lock, OwnedMutex)
     for part in parts:
-        operation, is_owned = part.operation, isinstance(lock, OwnedMutex)
-        acquires = held.setdefault(
-            identity(lock.who(signatures[part.signature].call) if is_owned else operation.process), []
-        )
+        operation = part.operation
+        holder = identity(lock.who(signatures[part.signature].call) if is_owned else operation.process)
+        owner = holder if is_owned else None
+        acquires = held.setdefault(holder, [])
         if operation.action == "acquire":
-            acquires.append(part)
+            if operation.began > unmatched_until.get(owner, -1):
+                acquires.append(part)
         elif acquires:
             acquires.pop()
-        elif not is_owned:  # this may release the lock of any process
-            held.clear()
-            unmatched_until = max(unmatched_until, inf if operation.ended is None else operation.ended)
-    return [acquires[0] for acquires in held.values() if acquires and acquires[0].operation.began > unmatched_until]
+        else:
+            if not is_owned:
+                held.clear()
+            ended = inf if operation.ended is None else operation.ended
+            unmatched_until[owner] = max(unmatched_until.get(owner, -1), ended)
+    return [acquires[0] for acquires in held.values() if acquires]
