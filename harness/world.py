@@ -226,6 +226,11 @@ class World(PlanRunner[PlanT, RunT], Generic[PlanT, RunT, CheckedT]):
         """
 
     @classmethod
+    def redact_trace(cls, trace: Trace, /) -> Trace:
+        """Return a trace without the secrets that only this world can find. The store looks at each note alone."""
+        return trace
+
+    @classmethod
     def summarize(cls, run: SavedRun, /) -> StoredRun:
         """Return the run's entry in `upheld runs`, without importing the user's code."""
         plan, verdicts = run.plan(), run.verdicts()

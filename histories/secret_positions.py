@@ -52,11 +52,11 @@ IN_MESSAGES: Final = (
     _at(b"auth", rb"\*(?:2\r\n\$4\r\nAUTH\r\n|3\r\n\$4\r\nAUTH\r\n%b)\$\d+\r\n([^\r]+)" % _BULK),
     _at(b"hello", rb"\$5\r\nHELLO\r\n%b\$4\r\nAUTH\r\n%b\$\d+\r\n([^\r]+)" % (_BULK, _BULK)),
     _at(b"requirepass masterauth", rb"\$3\r\nSET\r\n\$\d+\r\n(?:requirepass|masterauth)\r\n\$\d+\r\n([^\r]+)"),
-    _at(b"auth", rb"(?:\A|\r\n)(?<!\d\r\n)(?-i:AUTH) (?!LOGIN\r)(?:\S+ )?(\S+)(?=\r\n)"),
-    # PostgreSQL: a password, its hash, or a step of SCRAM. The client sends it alone, and waits for the reply.
-    _at(b"p\0\0", rb"(?s-i:\Ap\0\0..(?:SCRAM-[\w-]+\0....)?([^\0]+)(?=\0?\Z))"),
+    _at(b"auth", rb"(?:\A|\r\n)(?<!\$\d\r\n)(?<!\$\d\d\r\n)(?-i:AUTH) (?!LOGIN\r)(?:\S+ )?(\S+)(?=\r\n)"),
+    # The metadata of a simulated gRPC call.
+    _at(b'","', rb'\["(?:authorization|cookie|[\w-]{,40}?%b)","([^"\\]+)' % _HEADER),
 )
-"""Positions in the bytes of a connection."""
+"""Positions in a whole message of a connection."""
 
 IN_TEXT: Final = (
     # A URL, and data source names: `app:PASSWORD@tcp(db)/shop` and `host=db password=PASSWORD`.

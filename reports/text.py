@@ -16,6 +16,7 @@ lazy from rich.cells import cell_len, set_cell_size
 lazy from rich.console import Console, ConsoleOptions, RenderableType
 lazy from rich.text import Text
 
+from ..histories.masking import redact
 from ..histories.text import escape
 from ..platforms.terminal import encodable
 
@@ -79,6 +80,8 @@ def cell_text(text: str) -> str:
 
 def truncate(text: str, width_max: int) -> str:
     """Truncate text to `width_max` columns of a terminal, ending with an ellipsis."""
+    if width_of(text) > width_max:
+        text = redact(text)  # a part of a secret could not be recognized
     if width_of(text) <= width_max:
         return text
     return set_cell_size(text, width_max - 1) + "…"

@@ -10,11 +10,11 @@ from zlib import crc32
 import msgspec
 
 from ...harness.services.exchanges.http import Span
+from ...harness.services.exchanges.redaction import GRPC_HELLO
 from ...histories.text import escape
 from ...histories.trace import PROTOBUF, Trace
 from .payloads import TEXT_MAX, describe_bytes
 
-HELLO: Final = b'["hello",0]\n'
 HEADER: Final = re.compile(rb'\["[^\n]*,(\d{1,18})\]\n')
 
 
@@ -28,7 +28,7 @@ class GrpcFrames:
     def read(self, stream: bytes, connection: int) -> Iterator[Span]:
         """Yield the complete frames with which a stream starts, or nothing if it has another protocol."""
         at = 0
-        while stream.startswith(HELLO) and (header := HEADER.match(stream, at)):
+        while stream.startswith(GRPC_HELLO) and (header := HEADER.match(stream, at)):
             at = header.end() + int(header[1])
             if at > len(stream):
                 return

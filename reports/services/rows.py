@@ -43,8 +43,7 @@ def group_commands(account: Iterable[Entry]) -> dict[str, str]:
     nodes: dict[str, dict[str, None]] = defaultdict(dict)
     for entry in account:
         if entry.kind == "command":
-            command = redact(entry.text)  # once it is shortened, a password may not be recognized
-            nodes[" ".join(command.split())][entry.machine] = None
+            nodes[" ".join(entry.text.split())][entry.machine] = None
     return {" ".join(names): command for command, names in nodes.items()}
 
 
@@ -65,7 +64,7 @@ def shorten(entry: Entry) -> str:
 
 def elide(text: str, width: int) -> str:
     """Shorten the IDs and long words of a text, and then its middle. Conditions and arguments are at the end."""
-    text = LONG_ID.sub(r"\1…", escape(text))
+    text = LONG_ID.sub(r"\1…", escape(redact(text)))  # a part of a secret could not be recognized
     if len(text) > width:
         text = " ".join(truncate(word, WORD_MAX) for word in text.split(" "))
     tail = width // 3

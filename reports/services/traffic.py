@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from ...harness.services.exchanges.pairing import read_exchanges
+from ...harness.services.exchanges.redaction import redact_traffic
 from ...harness.services.exchanges.transfers import Transfer, find_transfers
 from ...histories.trace import Note, Trace
 from ..text import truncate
@@ -26,6 +27,7 @@ def read_transfers(trace: Trace) -> list[Transfer]:
 
 def readable_trace(trace: Trace) -> Trace:
     """Return a trace for diagrams, whose messages are the transfers."""
+    trace = redact_traffic(trace)
     notes = {position: [note] for position, note in enumerate(trace) if not note.is_transport}
     transfers = read_transfers(trace)
     decoded = _decode_transfers(trace, transfers)

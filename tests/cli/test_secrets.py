@@ -6,12 +6,17 @@ import re
 import shlex
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
+from rich.text import Text
 from test_shared_behavior import COMMANDS, FILE, MARKS, NODE, SERVER, Command, run
 
+from upheld.cli.output import Output
 from upheld.histories import secret_values
+from upheld.reports.services.rows import elide
+from upheld.reports.text import truncate
 
 __all__ = ["run"]
 
@@ -52,6 +57,28 @@ def test_a_failure_leaks_no_secret(command, run, upheld, tmp_path):
     assert_nothing_leaked(tmp_path, found, *results)
     if command.name != "sql":  # its clients take no values from the subject
         assert any(b"***$MADE_UP_TOKEN" in path.read_bytes() for path in tmp_path.glob("runs/*/*/*.json*"))
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs a service")
+def test_a_password_that_no_variable_holds_is_in_no_output(upheld, tmp_path):
+    options = shlex.split("--runs 1 --faults calm --jobs 1 -k --results results.jsonl --histories histories")
+    command = ("run", str(FILE.with_name("logging_in_service.py")), *options)
+    later = ["show latest --all", "show latest --json", "report latest", "replay latest", "replay latest --json"]
+    results = [upheld(*command), upheld(*command, "--json", "--no-shrink"), *(upheld(*each.split()) for each in later)]
+    assert [each.status for each in results if each.status > 1] == []
+    assert "amqp://app:***@broker" in Path("results.jsonl").read_text()
+    assert_nothing_leaked(tmp_path, *results)
+
+
+@pytest.mark.parametrize(
+    "shorten", [str, partial(truncate, width_max=40), partial(elide, width=40)], ids=["wrapped", "cut", "elided"]
+)
+def test_a_narrow_terminal_shows_no_part_of_a_password(shorten, capsys, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "40")
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    Output().show(lambda: Text(shorten(f"amqp://app:{'hunter2' * 10}@broker")))
+    assert capsys.readouterr().out == "amqp://app:***@broker\n"
 
 
 @pytest.mark.slow

@@ -149,10 +149,6 @@ MESSAGES = [
     "AUTH «word»\r\nPING\r\n",
     "AUTH PLAIN «AGEAd29yZA==»\r\n",
     "-NOAUTH Authentication required.\r\n",
-    "p\0\0\0\x09«word»\0",
-    "p\0\0\0\x1eSCRAM-SHA-256\0\0\0\0\x08«n,,n=,r=»",
-    "p\0\0\0\x14«c=biws,r=a,p=b0c»",
-    "P\0\0\0\x10\0SELECT 1\0\0\0",
     "Q\0\0\0\x28ALTER ROLE app PASSWORD '«it''s; a \"b\"»'\0",
 ]
 TEXTS = [

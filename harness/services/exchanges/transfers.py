@@ -18,6 +18,7 @@ class Transfer:
 
     Attributes:
         sent, arrived: The positions in the trace of its first transmission, and of its first arrival if any.
+        resent: The positions of its other transmissions.
         losses: Why each transmission before that arrival was lost.
         text: Its description, which a report fills in.
     """
@@ -27,6 +28,7 @@ class Transfer:
     segment: Segment
     sent: int
     arrived: int | None = None
+    resent: list[int] = field(default_factory=list)
     losses: list[str] = field(default_factory=list)
     text: str = ""
 
@@ -41,6 +43,8 @@ def find_transfers(trace: Trace) -> list[Transfer]:
                 key = note.node, segment.source, segment.connection, segment.kind, segment.sequence
                 new = Transfer(note.node, to, segment, position)
                 by_message[number] = transfers.setdefault(key if segment.connection else number, new)
+                if by_message[number] is not new:
+                    by_message[number].resent.append(position)
             case "deliver", (number, *_) if number in by_message and by_message[number].arrived is None:
                 by_message[number].arrived = position
             case "drop", (number, to, why) if number in by_message and by_message[number].arrived is None:

@@ -15,7 +15,6 @@ from errno import ECONNREFUSED, ECONNRESET, ETIMEDOUT
 from functools import lru_cache, partial
 from typing import Any, Final, Literal, NamedTuple, Protocol
 
-from ....histories.masking import current_masker
 from ....histories.trace import FRAMING, RESET
 from ....impl.node import MS, SECOND
 from ...randomness import stream
@@ -221,6 +220,7 @@ class Connection:
         self._keepalive: Keepalive | None = None
 
         self._received = 0
+        self._received_bytes = 0
         self._early: dict[int, bytes] = {}
         self._inbox: deque[bytes] = deque()
         self._is_paused = self._is_split = False
@@ -306,8 +306,9 @@ class Connection:
         while not self._is_paused and self._received + 1 in self._early:
             self._received += 1
             data = self._early.pop(self._received)
+            self._received_bytes += len(data)
             if self._coalesce_ns and self._inbox and data:
-                self._trace_framing("joined", self._inbox[-1] + data, len(self._inbox[-1]))
+                self._trace_framing("joined", self._inbox[-1] + data, len(self._inbox[-1]), ())
                 self._inbox[-1] += data
             else:
                 self._inbox.append(data)
@@ -359,7 +360,7 @@ class Connection:
                 self._set_timer(self._read_timer, SPLIT_DELAY_NS, self._deliver)
                 return
             if cut:
-                self._trace_framing("split", data, cut)
+                self._trace_framing("split", data, cut, inbox)
                 inbox.appendleft(data[cut:])
                 self._set_timer(self._read_timer, SPLIT_DELAY_NS, self._deliver)
                 self._notify("on_data", data[:cut])
@@ -368,11 +369,13 @@ class Connection:
         if self.state == "closed" and any(inbox):
             self.reset()
 
-    def _trace_framing(self, how: str, data: bytes, cut: int) -> None:
+    def _trace_framing(self, how: str, data: bytes, cut: int, later: Collection[bytes]) -> None:
+        """Note a cut in `data`, after which `later` has arrived. `redact_traffic` finds the excerpt by its offset."""
         if (kernel := self._owner.out.kernel).full:
-            # A secret could not be recognized in the excerpt.
-            end = current_masker().redact_payload(data)[:cut][-TRACED_END_BYTES:].hex()
-            kernel.transport(self._owner.name, FRAMING, how, self._peer, self._number, cut, len(data) - cut, end)
+            rest = len(data) - cut
+            end = data[:cut][-TRACED_END_BYTES:].hex()
+            offset = self._received_bytes - sum(map(len, later)) - rest
+            kernel.transport(self._owner.name, FRAMING, how, self._peer, self._number, cut, rest, end, offset)
 
     # --- sending
 

@@ -6,6 +6,7 @@ from zlib import crc32
 import pytest
 
 from upheld import History, Plan
+from upheld.harness.services.exchanges.redaction import GRPC_HELLO
 from upheld.histories.event import Kind
 from upheld.histories.history import HistoryBuilder
 from upheld.histories.trace import FRAMING, PROTOBUF, Note, Trace
@@ -13,7 +14,7 @@ from upheld.histories.values import Map
 from upheld.reports.services.account import build_account
 from upheld.reports.services.brief import select_entries
 from upheld.reports.services.entry import Entry
-from upheld.reports.services.grpc_frames import HELLO, GrpcFrames
+from upheld.reports.services.grpc_frames import GrpcFrames
 from upheld.reports.services.payloads import describe_stream
 
 PUT = b"PUT /x HTTP/1.1\r\nContent-Length: 2\r\n\r\n"
@@ -100,5 +101,5 @@ def test_other_faults_do_not_displace_a_crash():
 )
 def test_grpc_frames_are_escaped_text(frame, expected):
     trace = Trace([Note(0, "c0", PROTOBUF, ("call", "/S/Get", crc32(b"ab"), 'key: "\x1b"'))])
-    frames = list(GrpcFrames(trace).read(HELLO + frame, 1))
-    assert list(describe_stream([HELLO, frame], frames)) == ["gRPC hello", expected]
+    frames = list(GrpcFrames(trace).read(GRPC_HELLO + frame, 1))
+    assert list(describe_stream([GRPC_HELLO, frame], frames)) == ["gRPC hello", expected]
