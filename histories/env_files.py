@@ -6,6 +6,9 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+ENV_FILE: Final = re.compile(r"(?:^|/)\.env\.[\w.]+$|\.env$")
+"""It matches the path of such a file, as in `.env`, `.env.local` and `shop.env`."""
+
 _ASSIGNMENT: Final = re.compile(r"""(?am)^[ \t]*(?:export )?(\w+)[ \t]*=[ \t]*(?:"([^"]*)"|'([^']*)'|(.*))""")
 
 

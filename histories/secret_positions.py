@@ -36,8 +36,8 @@ _ARGUMENT: Final = rb"""(?![-,:\]}])((?<=')[^'\n]{1,256}(?=')|(?<=")[^"\\\n]{1,2
 _OPTIONS: Final = rb"""(?=[ "'\\])[^\n;|&]{,200}?(?<=[ "'])"""
 """The words between a program and one of its options."""
 
-_HEADER: Final = rb"(?:api-?key|(?:auth|access|private|security|vault)-token|-secret(?:-key)?|-password)"
-_HEADER_HINTS: Final = b"apikey api-key -token -secret -password"
+_HEADER: Final = rb"(?:api-?key|-(?:auth|access|secret)-key|(?<!fencing)(?<!lease)(?<!lock)-token|-secret|-password)"
+_HEADER_HINTS: Final = b"apikey -key -token -secret -password"
 _PARAMETER: Final = rb"(?:passw(?:or)?d|pwd|secret(?:_key)?|api[_-]?key|(?:access|auth|refresh|private|security).token)"
 _PARAMETER_HINTS: Final = b"passwd= password= pwd= secret= key= token="
 _BULK: Final = rb"\$\d+\r\n[^\r]{,256}\r\n"
@@ -62,10 +62,7 @@ IN_TEXT: Final = (
     # A URL, and data source names: `app:PASSWORD@tcp(db)/shop` and `host=db password=PASSWORD`.
     _at(b"@", rb"""://[^/:@\s"\\]*:(?!password@)([^/?#\s",]+)(?=@)"""),
     _at(b"@", rb"""(?<![\w.-])[\w.-]++:(?!//)([^\s"']{1,128}?)(?=@(?:tcp6?\(|unix\(|(?:[\w.-]{1,64}:\d{2,5})?/\w))"""),
-    _at(
-        b"password= pwd=",
-        rb"""(?:host|server|port|dbname|database|user|id)=[^\s,;"]{1,128}+[ ;]{1,4}(?:password|pwd)='?(%b)""" % _BARE,
-    ),
+    _at(b"password= pwd=", rb"""=[^\s,;"=]{1,128}+[ ;]{1,4}(?:password|pwd)='?(%b)""" % _BARE),
     _at(_PARAMETER_HINTS, rb"""[?&][\w-]{,40}?%b=([^\0- "'\\&#]++)""" % _PARAMETER),
     _at(b"token= sig= signature=", rb"[?&](?:token|sig|(?:x-\w+-)?signature)=([\w%.~+/=-]{8,}+)", is_certain=False),
     _at(b"key=", rb"[?&]key=(?=[\w-]{,40}?(?-i:[A-Z]))([\w-]{32,}+)"),  # a shorter one is the key of a store
@@ -80,7 +77,7 @@ IN_TEXT: Final = (
         is_certain=False,
     ),
     _at(_HEADER_HINTS, rb"%b(?:: |%b: ?%b)([\w.~+/=-]++)" % (_HEADER, _QUOTE, _QUOTE), is_certain=False),
-    _at(b"auth", rb"(?-i:\bAUTH) (?:default )?(%b)" % _BARE, is_certain=False),
+    _at(b"auth", rb"(?-i:\bAUTH) (%b)" % _BARE, is_certain=False),
     _at(
         b"password identified",
         rb"\b(?:SET PASSWORD ?=|PASSWORD|IDENTIFIED(?: WITH \w+)? BY) +E?'(?! )((?:[^']|''){1,256})'",
@@ -95,6 +92,9 @@ IN_TEXT: Final = (
     _at(b"mysql mariadb", rb"\b(?:mysql|mariadb)-?(?:admin|dump)?%b(?-i:-p)(?!ort\b)'?%b" % (_OPTIONS, _ARGUMENT)),
     _at(b"mongosh sshpass", rb"(?:mongosh|sshpass)%b(?-i:-p)%b%b" % (_OPTIONS, _GAP, _ARGUMENT)),
     _at(b"curl etcdctl", rb"(?:curl|etcdctl)%b(?-i:-u|--user)(?:=|%b)[\w.@-]*+:(%b)" % (_OPTIONS, _GAP, _BARE)),
+    _at(b"password= pwd=", rb"(?<![\w-])(?:password|pwd)='?(%b)(?='?[ ;]{1,4}[a-z]{2,16}=)" % _BARE),
+    _at(b"auth", rb"(?-i:\bAUTH) [\w-]{1,64}+ (%b)" % _BARE, is_certain=False),  # after the name of a user
+    _at(b"setuser", rb"""SETUSER(?s:.){,200}?[\n'"]>(%b)""" % _BARE),
 )
 """Positions in commands, variables, logs and source code. A message may contain any of them too."""
 

@@ -25,14 +25,17 @@ _SECRET_NAME: Final = re.compile(
     | _(KEY|PASS|PWD|AUTH) _? \d* $
     """
 )
-_CERTAIN_NAME: Final = re.compile(
-    r"(?i)PASS|PWD|SECRET|CREDENTIAL|AUTH|TOKENS?_?\d*$|(API|ACCESS|PRIVATE|SIGNING|ENCRYPTION|MASTER)_?KEY"
+_SETTING_NAME: Final = re.compile(
+    r"""(?ix)
+    (ROUTING|BINDING|PARTITION|SHARD|SORT|PRIMARY|CACHE|QUEUE|STREAM|LOCK)_KEY$
+    | TOKEN_(ISSUER|AUDIENCE|TYPE|HEADER|PREFIX|SCOPE|ALGORITHM)$
+    """
 )
-"""The other secret names, such as ROUTING_KEY and TOKEN_ISSUER, may as well be those of settings."""
+"""The secret names that are usually those of settings. A passphrase consists of words too, so no value proves that."""
 
 _LOCATION_NAME: Final = re.compile(r"(?i)_(FILE|PATH|DIR|URL|ENDPOINT|NAME)$")
 _ORDINARY: Final = re.compile(r"[A-Z]?[a-z]{,12}|[\d.]{,20}")
-_PART_OF_NAME: Final = re.compile(r"(?:[A-Z]?[a-z]{1,12}(?:[A-Z][a-z]{1,12}){,2}|[A-Z]{,12})\d{,3}")
+_PART_OF_NAME: Final = re.compile(r"(?:[A-Z]?[a-z]{1,20}(?:[A-Z][a-z]{1,12}){,2}|[A-Z]{,12})\d{,3}")
 _URL: Final = re.compile(r"""://[^/\s]*+([^\s?#"']*)""")
 _URL_PASSWORD: Final = re.compile(r'://[^/:@\s]*:([^/?#\s",]+)@')
 _OPTION: Final = re.compile(
@@ -130,7 +133,7 @@ def is_name(value: str) -> bool:
 def is_setting(name: str, value: str) -> bool:
     """Return whether a variable only looks like a secret. It is not masked, but a saved run may refer to it."""
     variable = re.sub(r"\.value\d+$", "", name)
-    return _is_secret_name(variable) and not _CERTAIN_NAME.search(variable) and is_name(value)
+    return bool(_SETTING_NAME.search(variable)) and is_name(value)
 
 
 def _is_secret_name(name: str) -> bool:

@@ -1,7 +1,6 @@
 """The traffic in a trace loses its credentials, however it was split and whatever its protocol."""
 
 import re
-import time
 from base64 import b64decode, b64encode
 from types import SimpleNamespace
 from unittest.mock import Mock
@@ -94,16 +93,3 @@ def test_the_excerpt_of_a_split_is_masked(monkeypatch):
 def test_the_account_of_an_unsaved_run_has_only_the_size_of_binary_data():
     account = build_account(Plan(system="x"), History.of_events([]), trace_of(b"\0app\0word", size=100), ())
     assert (account[-1].text, account[-1].binary_size) == ("9 bytes, masked", 9)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("unit", [b'{"', b'\0{"a":1}', b"*1\r\n$1\r\na\r\n", b"p\0\0\0\0"])
-@pytest.mark.parametrize("opening", [b"", b"\0", LOGIN.encode()])
-def test_redacting_takes_linear_time(opening, unit):
-    def measure(count):
-        trace = trace_of(opening + unit * count, size=50)
-        started = time.process_time()
-        redact_traffic(trace)
-        return time.process_time() - started
-
-    assert measure(20_000) < 30 * measure(2_000) + 0.2

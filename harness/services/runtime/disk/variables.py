@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import os
-import re
 from contextlib import suppress
 from typing import Final
 
-from .....histories.env_files import parse_env_file
+from .....histories.env_files import ENV_FILE, parse_env_file
 from ..core import originals
 from ..core.audit import on_event
 from ..core.link import LINK
 
-ENV_FILE: Final = re.compile(r"(?:^|/)\.env\.[\w.]+$|\.env$")
 ENV_FILE_MAX_BYTES: Final = 1 << 20
 
 
