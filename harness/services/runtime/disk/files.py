@@ -32,7 +32,7 @@ from ..core.scheduler import SCHEDULER, wait
 from ..core.shortages import call_checked, check_resources
 from . import file_status, syncs
 from .file_changes import on_names_changed, on_truncated, on_written, stamp
-from .syncs import JOURNAL, OPENED_BY_PYTHON, RWF_DSYNC, RWF_SYNC, fsync, syncs_only_data, to_open_flags
+from .syncs import JOURNAL, RWF_DSYNC, RWF_SYNC, fsync, syncs_only_data, to_open_flags
 from .variables import report_env_file
 from .write_limits import WRITE_LIMITS
 
@@ -81,7 +81,6 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
     is_new = flags & os.O_CREAT and is_own(resolved) and not file_status_at(resolved)
     if flags & os.O_DSYNC:
         _used.add("sync")
-        flags |= OPENED_BY_PYTHON
     descriptor = call_checked(real_open, path, flags, mode, dir_fd=dir_fd)
     if is_new:
         file_status.INODES.pop(inode := fstat(descriptor).st_ino, None)
@@ -144,11 +143,21 @@ def _sync_written(descriptor: int, *, is_exclusive: bool = False) -> None:
     fsync(descriptor, is_exclusive=is_exclusive, is_data_only=syncs_only_data(flags))
 
 
+def _write_before_sync(write: Callable[..., int], /, *arguments: Any, **keywords: Any) -> int:
+    """Write to a synchronous file without the sync of `c_syncs`, which would block all threads."""
+    JOURNAL.writer_syncs = True
+    try:
+        return call_checked(write, *arguments, **keywords)
+    finally:
+        JOURNAL.writer_syncs = False
+
+
 def _write(
     write: Callable[..., int], descriptor: int, *arguments: Any, sync_follows: bool = False, **keywords: Any
 ) -> int:
-    written = call_checked(write, descriptor, *arguments, **keywords)
     is_synchronous = _is_synchronous(descriptor)
+    call = _write_before_sync if is_synchronous else call_checked
+    written = call(write, descriptor, *arguments, **keywords)
     on_written(descriptor, written, is_synchronous=is_synchronous or sync_follows)
     if is_synchronous:
         _sync_written(descriptor)
@@ -163,7 +172,7 @@ def _write_stream(self: io.FileIO, data: Any, /, *, write: Any = io.FileIO.write
 
 def _write_from_buffer(descriptor: int, data: Any) -> int:
     """Write and sync without switching threads, because the caller holds the real lock of a buffered file."""
-    written = call_checked(real_write, descriptor, data)
+    written = _write_before_sync(real_write, descriptor, data)
     WRITE_LIMITS.count_file_write(descriptor, written)
     _sync_written(descriptor, is_exclusive=True)
     return written

@@ -9,7 +9,6 @@ import errno
 import mmap
 import os
 import stat
-import sys
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from fcntl import F_GETFL, fcntl
@@ -37,9 +36,6 @@ from .write_limits import WRITE_LIMITS
 RWF_DSYNC: Final = 2
 RWF_SYNC: Final = 4
 
-OPENED_BY_PYTHON: Final = 1 << 29 if sys.platform == "linux" else 0
-"""A flag of `open` that Linux ignores. It tells the seccomp filter that the runtime sees the writes to this file."""
-
 TIME_GRAIN_NS: Final = 20_000_000
 """Changes that are this far apart give a folder different times. The kernel's clock for files ticks within 10 ms."""
 
@@ -60,11 +56,12 @@ class Journal:
         opened: Those that Python code has opened for writing. C code may have written any other.
         follows_c_code: Whether the syncs of C code are trapped, so that its files are tracked too; see `c_syncs`.
         sees_all_writes: Whether the position of each write is noted, as for a Go server.
+        writer_syncs: Whether the write in progress is one of Python code, whose sync follows outside the trap.
     """
 
     def __init__(self) -> None:
         self.is_active = self.has_new_names = self._has_blocked_others = False
-        self.sees_all_writes = self.follows_c_code = False
+        self.sees_all_writes = self.follows_c_code = self.writer_syncs = False
         self.lengths: dict[int, int] = {}
         self.unseen: set[int] = set()
         self.opened: set[int] = set()

@@ -1,7 +1,7 @@
 """Passes the syncs of C code in a Python program to the journal. The filter of `seccomp` traps them.
 
-A filter sees only the arguments of a call. A file that C code opens with `O_DSYNC` therefore gets a descriptor in a range
-of its own, where writes are trapped too. LMDB commits by such a write.
+A filter sees only the arguments of a call. Each descriptor with `O_DSYNC`, whichever code opens or copies it, therefore
+gets a number in a range of its own, where writes are trapped too. LMDB commits by such a write.
 
 Some syncs have no place in the run, above all those of a thread that C code started. They set a flag, after which no
 power loss drops anything; see `folders.Folder`. The flag is a mapped file, because such a thread goes on while the
@@ -33,10 +33,12 @@ SYNC, FILE_CALL = 1, 2
 REPEATED: Final = 0x5EC0_CA11
 """The upper half of the sixth argument when the handler makes a call. No trapped call uses it, so it tells the filter."""
 
-SYNCHRONOUS: Final = range(992, 1024)
+SYNCHRONOUS: Final = range(896, 1024)
 """The descriptors for files with `O_DSYNC`. The length is a power of 2 that divides the start."""
 
-OPENS: Final = ("open", "openat", "openat2")
+OPENS: Final = ("open", "openat", "openat2", "dup", "fcntl")
+"""The calls that return a new descriptor, and do not choose its number."""
+
 COPIES: Final = ("dup", "dup2", "dup3", "fcntl")
 WRITES: Final = {
     **dict.fromkeys(("write", "pwrite64", "writev", "pwritev", "pwritev2", "sendfile"), 0),
@@ -74,7 +76,7 @@ def answer(name: str, number: int, arguments: Sequence[int]) -> int:
             return _move_if_synchronous(result)
         if name in WRITES:
             _sync_written(name, arguments)
-        elif name not in COPIES or _sync_flags(result):  # the writes that follow cannot be trapped
+        elif name not in COPIES or _escapes_trap(result):
             _flag.value = True
     except OSError as error:
         return -(error.errno or 0)
@@ -114,7 +116,7 @@ def _sync_written(name: str, arguments: Sequence[int]) -> None:
     flags = _sync_flags(descriptor)
     if name == "pwritev2" and arguments[5] & (RWF_DSYNC | RWF_SYNC) and is_own(path_of(descriptor)):
         flags |= to_open_flags(arguments[5])
-    if flags:
+    if flags and not JOURNAL.writer_syncs:
         _sync_file(descriptor, is_data_only=syncs_only_data(flags))
 
 
@@ -123,9 +125,13 @@ def _sync_flags(descriptor: int) -> int:
     return fcntl(descriptor, F_GETFL) & os.O_SYNC if is_own(path_of(descriptor)) else 0
 
 
+def _escapes_trap(descriptor: int) -> bool:
+    return descriptor not in SYNCHRONOUS and bool(_sync_flags(descriptor))
+
+
 def _move_if_synchronous(descriptor: int) -> int:
-    """Return the descriptor that C code gets for a file that it has opened."""
-    if not _sync_flags(descriptor):
+    """Return the number that the program gets for a new descriptor."""
+    if not _escapes_trap(descriptor):
         return descriptor
     command = F_DUPFD if os.get_inheritable(descriptor) else F_DUPFD_CLOEXEC
     moved: int = _libc.fcntl(descriptor, command, SYNCHRONOUS.start)

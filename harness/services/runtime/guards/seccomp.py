@@ -30,7 +30,7 @@ from ..core.fatal import refuse_from_any_thread
 from ..core.link import LINK
 from ..core.paths import is_system_socket
 from ..core.scheduler import SCHEDULER
-from ..disk.syncs import C_SYNCS, JOURNAL, OPENED_BY_PYTHON, RWF_DSYNC, RWF_SYNC
+from ..disk.syncs import C_SYNCS, JOURNAL, RWF_DSYNC, RWF_SYNC
 from . import c_syncs
 from .refusals import NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, THREAD_SOCKET
 
@@ -168,8 +168,8 @@ def _disk_rules() -> dict[str, bytes]:
     rules["pwritev2"] += if_any(SIXTH_ARGUMENT, (RWF_DSYNC, RWF_SYNC, RWF_DSYNC | RWF_SYNC), RWF_DSYNC | RWF_SYNC)
     rules |= dict.fromkeys(c_syncs.COPIES, if_synchronous(0))
     rules["fcntl"] = if_synchronous(0, if_any(SECOND_ARGUMENT, (F_DUPFD, F_DUPFD_CLOEXEC)))
-    rules["open"] = if_any(SECOND_ARGUMENT, [os.O_DSYNC], os.O_DSYNC | OPENED_BY_PYTHON)
-    rules["openat"] = if_any(THIRD_ARGUMENT, [os.O_DSYNC], os.O_DSYNC | OPENED_BY_PYTHON)
+    rules["open"] = when(SECOND_ARGUMENT, os.O_DSYNC, TRAP_FILE_CALL, os.O_DSYNC)
+    rules["openat"] = when(THIRD_ARGUMENT, os.O_DSYNC, TRAP_FILE_CALL, os.O_DSYNC)
     rules["openat2"] = rules["io_submit"] = TRAP_FILE_CALL  # a filter cannot read their flags
     return {name: when(SIXTH_UPPER_HALF, c_syncs.REPEATED, ALLOW) + code for name, code in rules.items()}
 

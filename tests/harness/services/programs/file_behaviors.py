@@ -174,8 +174,25 @@ def write_in_c(name, text, *calls, flags=0):
         assert getattr(LIBC, call)(descriptor) >= 0
 
 
-def write_synchronously_in_c(name, text, *calls):
-    write_in_c(name, text, *calls, flags=os.O_DSYNC | os.O_NOCTTY)
+def write_synchronously_in_c(name, text):
+    write_in_c(name, text, flags=os.O_DSYNC | os.O_NOCTTY)
+
+
+def write_to_synchronous(opener, writer, flag="O_DSYNC", *, is_copied=False):
+    """Open a file and write to it, each in "c" or in "python"."""
+    code = {"c": LIBC, "python": os}
+    descriptor = code[opener].open(b"a", os.O_WRONLY | os.O_CREAT | getattr(os, flag), 0o600)
+    if is_copied:
+        descriptor = code[opener].dup(descriptor)
+    assert (LIBC.write(descriptor, b"1", 1) if writer == "c" else os.write(descriptor, b"1")) == 1
+
+
+def write_to_copy(opener):
+    write_to_synchronous(opener, "c", is_copied=True)
+
+
+def write_to_numbered_copy(name):
+    LIBC.write(os.dup2(os.open(name, os.O_WRONLY | os.O_DSYNC), 100), b"2", 1)
 
 
 def write_with_flag_in_c(name):
