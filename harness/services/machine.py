@@ -70,7 +70,7 @@ class Machine:
       completed sync that changed metadata. `torn` keeps all or none of the later changes to names. A real kernel writes
       unsynced changes within about 30 s, whereas this one never does. With its defaults, SQLite does not sync the
       removal of its journal, so its last commit can be rolled back.
-    - C code gets the same disk. After a sync in a thread that C code started, a power loss keeps everything.
+    - C code gets the same disk. A sync in a thread that C code started takes no time.
 
     These are not simulated:
 

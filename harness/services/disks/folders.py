@@ -34,7 +34,7 @@ from .contents import Contents
 from .damage import Damage
 from .handles import MEMORY_FOLDER, read_handle
 from .tears import fills_hole, tear_pages
-from .tree import C_SYNC_FLAG, HOME, TEMPORARY, Tree, replace_folder, scan
+from .tree import C_SYNC_TABLE, HOME, TEMPORARY, Tail, Tree, replace_folder, scan
 
 MEMORY_FREE_MIN_BYTES: Final = 1 << 30
 
@@ -45,6 +45,10 @@ SAVED_ROOT: Final = "\0root"
 SAVED_HERE: Final = "\0here"
 """They stand for the folders of the run and of the description, which move. No real path contains them."""
 
+INSTANT_SYNCS: Final = (
+    "syncs in a thread that C code started took no time, "
+    "and covered the writes to their files until the node next waited"
+)
 KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes"
 POWER_LOSS_OMITTED: Final = (
     "a power loss only stopped the machine, because syncs of its C code were invisible; "
@@ -148,7 +152,7 @@ class Folder:
 
     def __init__(self, root: Path, rng: SeededRng) -> None:
         self.sees_all_syncs = False
-        self._c_sync_flag = Path(f"{root}{C_SYNC_FLAG}")
+        self._c_sync_table = Path(f"{root}{C_SYNC_TABLE}")
         self._syncs_begun = 0
         self._root, self._rng, self.path = root, rng, root / root.name
         self._create()
@@ -156,8 +160,8 @@ class Folder:
     def _create(self) -> None:
         self.is_dirty = False
         self.is_damaged = False
-        self._has_invisible_syncs = False
-        self._c_sync_flag.unlink(missing_ok=True)
+        self._has_invisible_syncs = self._has_instant_syncs = False
+        self._c_sync_table.unlink(missing_ok=True)
         self._provided: Mapping[str, str] = {}
         self._removed: set[str] = set()
         self._files: dict[int, _File] = {}
@@ -172,7 +176,7 @@ class Folder:
 
     @property
     def _follows_c_code(self) -> bool:
-        return self._c_sync_flag.exists()
+        return self._c_sync_table.exists()
 
     def provide(self, targets: Mapping[str, str]) -> None:
         """Add durable links, and a folder for each empty target, unless this disk has already got them.
@@ -303,23 +307,27 @@ class Folder:
         if file := self._files.get(inode):
             file.resizes.append((self._syncs_begun, length))
 
-    def begin_sync(
-        self,
-        tree: Tree | None,
-        tails: list[tuple[int, int, int, int, int, bytes]],
-        is_data_only: bool,  # noqa: FBT001  # from the process
-    ) -> bool:
+    def begin_sync(self, tree: Tree | None, tails: list[Tail], is_data_only: bool) -> bool:  # noqa: FBT001  # an effect
         """Queue a sync, and return whether it has changed data to write.
 
         Args:
             tree: The names, if they have changed.
-            tails: For each inode, its time and the arguments of `Contents.replace`.
+            tails: The changes to the files that it covers.
             is_data_only: Whether it acts like `fdatasync`.
         """
         writes = [_Write(self._files[tail[0]], *tail[1:]) for tail in tails if tail[0] in self._files]
         self._syncs.append(_Sync(None if tree is None else self._resolve(tree), writes, is_data_only))
         self._syncs_begun += 1
         return any(write.is_change for write in writes)
+
+    def sync_at_once(self, tree: Tree, tails: list[Tail]) -> None:
+        """Complete a new sync now, after those in flight. Their callers still wait, so each leaves an empty one."""
+        empty = [_Sync(None, [], is_data_only=False)] * len(self._syncs)
+        self.begin_sync(tree, tails, is_data_only=False)
+        while self._syncs:
+            self.complete_sync()
+        self._syncs.extend(empty)
+        self._has_instant_syncs = True
 
     def complete_sync(self) -> None:
         """Make the oldest queued sync durable."""
@@ -367,7 +375,7 @@ class Folder:
         """Drop what was not synced. `out` is the simulator's incarnation, whose process must have ended."""
         tree = scan(str(self._root))
         if self._follows_c_code:
-            self._has_invisible_syncs |= any(self._c_sync_flag.read_bytes())
+            self._has_invisible_syncs |= any(self._c_sync_table.read_bytes())
             for path, (mode, inode, _) in tree.items():
                 if stat.S_ISREG(mode):
                     self.identify(inode, read_handle(path), os.lstat(path).st_mtime_ns)
@@ -377,6 +385,8 @@ class Folder:
             out.kernel.note(out.address, "approximated", (POWER_LOSS_OMITTED if is_optional else KEPT_WHOLE,))
             self.outlive_process()
             return
+        if self._has_instant_syncs:
+            out.kernel.note(out.address, "approximated", (INSTANT_SYNCS,))
         out.kernel.fire(POWER_LOSS)
         self._syncs.clear()
         self._uncommitted_names = None

@@ -14,11 +14,14 @@ TEMPORARY: Final = ".tmp"
 IMAGE: Final = ".image"
 """The same for the folder in which a container has the paths outside its working folder; see `image`."""
 
-C_SYNC_FLAG: Final = ".syncs"
-"""The suffix that turns the parent of those folders into the file of a flag; see `runtime.guards.c_syncs`."""
+C_SYNC_TABLE: Final = ".syncs"
+"""The suffix that turns the parent of those folders into the file of a table; see `runtime.guards.c_syncs`."""
 
 Tree: TypeAlias = dict[str, tuple[int, int, str]]
 """The mode, real inode number and symbolic link target for each path. Parents precede their contents."""
+
+Tail: TypeAlias = tuple[int, int, int, int, int, bytes]
+"""What a sync makes durable of one file: its inode, its time, and the arguments of `Contents.replace`."""
 
 
 def scan(root: str) -> Tree:

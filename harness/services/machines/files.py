@@ -13,7 +13,7 @@ from ..disks.folders import Folder
 from ..processes.handles import MachineProcess
 from .transport import Owner
 
-FILE_EFFECTS: Final = frozenset({"file", "identified", "truncated", "invisible_sync"})
+FILE_EFFECTS: Final = frozenset({"file", "identified", "truncated", "invisible_sync", "instant_sync"})
 
 
 class FileOwner(Owner, Protocol):
@@ -34,6 +34,7 @@ class FileEffects:
         self.effects: dict[str, Callable[..., object]] = {
             "file": folder.track,
             "invisible_sync": folder.stop_tracking,
+            "instant_sync": folder.sync_at_once,
             "identified": folder.identify,
             "truncated": folder.track_truncation,
             "dirty_sync": self._on_dirty_sync,

@@ -22,7 +22,7 @@ from typing import Any, Final
 
 from ...disks.contents import read_range
 from ...disks.handles import read_handle
-from ...disks.tree import Tree, scan
+from ...disks.tree import Tail, Tree, scan
 from ..core.audit import on_event
 from ..core.imports import note_machine_dependence
 from ..core.link import LINK
@@ -30,6 +30,7 @@ from ..core.patching import patch
 from ..core.paths import is_own, own_root, path_of
 from ..core.scheduler import SCHEDULER, wait
 from ..core.shortages import call_checked
+from .c_threads import wait_until_idle
 from .file_changes import stamp
 from .write_limits import WRITE_LIMITS
 
@@ -83,6 +84,8 @@ class Journal:
             LINK.emit("file", inode, is_created, LINK.now_ns + LINK.wall_offset_ns)
 
     def _scan(self) -> Tree:
+        if self.follows_c_code:
+            wait_until_idle()
         settled_ns = real_time_ns() - TIME_GRAIN_NS
         tree, self.has_new_names = scan(own_root()), False
         if self.follows_c_code:
@@ -175,8 +178,7 @@ class Journal:
             if self.has_new_names or descriptor < 0 or self._has_changed_folders():
                 tree = self._scan()
             if descriptor < 0 and tree:
-                paths = {inode: path for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
-                tails = [self._tail(inode, path, part) for inode, path in paths.items() if is_global or inode in inodes]
+                tails = self._list_tails(tree, None if is_global else inodes, part)
             elif self.follows_c_code:
                 path = f"/proc/self/fd/{descriptor}"
                 for inode in set(inodes) - self._handles.keys():  # a file from `O_TMPFILE` may get a name later
@@ -188,7 +190,19 @@ class Journal:
         LINK.emit("sync", tree, tails, is_data_only)
         return lambda: self._completed >= number
 
-    def _tail(self, inode: int, path: str, part: range | None) -> tuple[int, int, int, int, int, bytes]:
+    def sync_at_once(self, inodes: Collection[int]) -> None:
+        """Make all names and these files durable now, because a thread has already gone on from its syncs."""
+        for inode in inodes:
+            self.track_unseen_writes(inode)
+        tree = self._scan()
+        LINK.emit("instant_sync", tree, self._list_tails(tree, inodes, None))
+
+    def _list_tails(self, tree: Tree, inodes: Collection[int] | None, part: range | None) -> list[Tail]:
+        """Return the tails of these files, or of all for None."""
+        paths = {inode: path for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
+        return [self._tail(inode, path, part) for inode, path in paths.items() if inodes is None or inode in inodes]
+
+    def _tail(self, inode: int, path: str, part: range | None) -> Tail:
         """Return the inode, its time, and the arguments of `Contents.replace` that make its changes durable."""
         with FileIO(real_open(path, os.O_RDONLY)) as file:
             stamp(file.fileno())

@@ -3,10 +3,13 @@
 A filter sees only the arguments of a call. Each descriptor with `O_DSYNC`, whichever code opens or copies it, therefore
 gets a number in a range of its own, where writes are trapped too. LMDB commits by such a write.
 
-Some syncs have no place in the run, above all those of a thread that C code started. They set a flag, after which no
-power loss drops anything; see `folders.Folder`. The flag is a mapped file, because such a thread goes on while the
-process waits for the simulator. Python may also wait for the thread without releasing the GIL, as when RocksDB closes.
-On x86-64, a few machine instructions therefore answer that thread, before the signal reaches any Python code.
+A thread that C code started cannot wait for the simulator, since Python may wait for that thread without releasing the
+GIL, as when LevelDB closes. On x86-64, a few machine instructions therefore answer it at once, and enter the inode of
+an `fsync` or `fdatasync` in a table. Before the process waits, it lets such threads finish their work, and makes the
+files in the table durable. That may keep more than the syncs covered, which a real kernel may do too.
+
+Any other sync that has no place in the run sets a flag, the table's first entry. The table is a mapped file, because a
+thread may wake while the process waits. If a power loss finds any entry, it drops nothing; see `folders.Folder`.
 """
 
 from __future__ import annotations
@@ -19,12 +22,14 @@ from fcntl import F_DUPFD, F_DUPFD_CLOEXEC, F_GETFL, fcntl
 from io import FileIO
 from typing import Any, Final
 
-from ...disks.tree import C_SYNC_FLAG
+from ...disks.tree import C_SYNC_TABLE
 from ..core.callbacks import address_of
+from ..core.link import LINK
 from ..core.machine_code import load_code, map_page
 from ..core.originals import fstat, stat
 from ..core.paths import is_own, own_root, path_of, real_open
 from ..core.scheduler import SCHEDULER
+from ..disk.c_threads import wait_until_idle
 from ..disk.syncs import C_SYNCS, JOURNAL, RWF_DSYNC, RWF_SYNC, fsync, syncs_only_data, to_open_flags
 
 SYNC, FILE_CALL = 1, 2
@@ -47,18 +52,37 @@ WRITES: Final = {
 """For each call, the index of the argument that it writes to."""
 
 MS_SYNC: Final = 4
+TABLE_LENGTH: Final = 512
 
 _libc: Final[Any] = ctypes.CDLL(None, use_errno=True)
-_flag: Final = ctypes.c_bool.from_address(map_page())
+_table: Final = (ctypes.c_uint64 * TABLE_LENGTH).from_address(map_page())
+_flag: Final = ctypes.c_bool.from_buffer(_table)
 
 
 def follow() -> None:
     """Tell the journal and the machine's folder that the syncs of C code are trapped from now on."""
-    with FileIO(real_open(own_root() + C_SYNC_FLAG, os.O_RDWR | os.O_CREAT, 0o600), "r+") as file:
-        if not file.read():  # an earlier process may have set it
-            _libc.write(file.fileno(), b"\0", 1)
-        map_page(ctypes.addressof(_flag), file.fileno())
+    with FileIO(real_open(own_root() + C_SYNC_TABLE, os.O_RDWR | os.O_CREAT, 0o600), "r+") as file:
+        if not file.read():  # an earlier process may have left entries
+            _libc.write(file.fileno(), _table, ctypes.sizeof(_table))
+        map_page(ctypes.addressof(_table), file.fileno())
     JOURNAL.follows_c_code = True
+    LINK.before_wait.append(_take_thread_syncs)
+
+
+def _take_thread_syncs() -> None:
+    """Move the entries of the table to the journal."""
+    wait_until_idle()
+    if bytes(_table) == bytes(ctypes.sizeof(_table)) or _flag.value:
+        return
+    inodes = set()
+    for index in range(1, TABLE_LENGTH):
+        if inode := _table[index]:
+            inodes.add(inode)
+            _table[index] = 0
+    try:
+        JOURNAL.sync_at_once(inodes)
+    except OSError:  # a thread has woken, and renamed a file
+        _flag.value = True
 
 
 def answer(name: str, number: int, arguments: Sequence[int]) -> int:
@@ -162,7 +186,7 @@ def _find_mapped(start: int, end: int) -> list[int]:
 def wrap_handler(handler: int) -> int:
     """Return a handler of SIGSYS for x86-64, or 0 if the system allows no such code.
 
-    In a thread without Python, it does what `answer` does for one. It passes everything else to `handler`.
+    It answers a thread without Python by itself, and passes everything else to `handler`.
     """
 
     def literal(value: int) -> str:
@@ -178,6 +202,15 @@ def wrap_handler(handler: int) -> int:
         f"48b9 {literal(REPEATED << 32)} 4909c9",  # mov rcx, REPEATED << 32; or r9, rcx
         "488b9288000000 0f05 5a",  # restore rdx; syscall; pop rdx
     )
+    enter = assemble(  # the zero flag says whether this has succeeded
+        "56 488b7a68 4881ec90000000 4889e6",  # push rsi; restore rdi; sub rsp, sizeof(struct stat); mov rsi, rsp
+        "b805000000 0f05",  # mov eax, fstat; syscall
+        "488b7c2408 48837c241001",  # mov rdi, st_ino; cmp st_nlink, 1
+        "488da42490000000 5e",  # lea rsp, [rsp+sizeof(struct stat)]; pop rsi
+        "4883d800 750f",  # sbb rax, 0; jne to the end, because the call failed or the file has no name
+        f"b9 {struct.pack('I', TABLE_LENGTH - 1).hex()}",  # mov ecx, the last index
+        "31c0 f0490fb13cc8 e0f6",  # xor eax, eax; lock cmpxchg [r8+8*rcx], rdi; loopne to the xor
+    )
     return load_code(
         assemble(
             "837e0400 7417",  # cmp si_errno, 0; je to the handler
@@ -186,7 +219,11 @@ def wrap_handler(handler: int) -> int:
             "5a 5e 5f",  # pop rdx, rsi, rdi
             "4885c0 740c",  # test rax, rax; je past the handler
             f"48b8 {literal(handler)} ffe0",  # mov rax, handler; jmp rax
-            f"48b8 {literal(ctypes.addressof(_flag))} c60001",  # mov rax, &_flag; mov byte [rax], 1
+            f"49b8 {literal(ctypes.addressof(_table))}",  # mov r8, _table
+            "8b4618 83c801 83f84b",  # mov eax, si_syscall; or eax, 1; cmp eax, fdatasync, which follows fsync
+            f"75{len(enter):02x}",  # jne past the entry
+            enter.hex(),
+            "7404 41c60001",  # je past the next; mov byte [r8], 1
             f"31c0 837e04{SYNC:02x} 74{len(repeat):02x}",  # xor eax, eax; cmp si_errno, SYNC; je past the repeat
             repeat.hex(),
             "48898290000000 c3",  # store rax as the result; ret

@@ -251,8 +251,22 @@ def in_c_thread(function, argument):
     return result.value
 
 
-def sync_in_c_thread(name):
-    assert in_c_thread("fsync", os.open(name, os.O_RDONLY)) == 0
+def sync_in_c_thread(name, call="fsync", times=1):
+    descriptor = os.open(name, os.O_RDONLY)
+    for _ in range(times):
+        assert in_c_thread(call, descriptor) == 0
+
+
+def sync_unnamed_in_c_thread():
+    assert in_c_thread("fsync", os.open(".", os.O_TMPFILE | os.O_WRONLY)) == 0
+
+
+def start_c_thread(code, name):
+    """Pass a descriptor to x86-64 code in a thread without Python, and do not wait for it."""
+    from upheld.harness.services.runtime.core.machine_code import load_code  # the script does not need it
+
+    arguments = load_code(bytes.fromhex(code)), os.open(name, os.O_RDONLY)
+    LIBC.pthread_create(ctypes.byref(ctypes.c_ulong()), None, *map(ctypes.c_long, arguments))
 
 
 def write_synchronously_in_c_thread(name):

@@ -24,7 +24,7 @@ def start(behavior, _machine):
         signal.signal(signal.SIGTERM, stop)
     if behavior == "syncs in a thread of C code":
         libc, thread = ctypes.CDLL(None), ctypes.c_ulong()
-        libc.pthread_create(ctypes.byref(thread), None, libc.fsync, ctypes.c_long(os.open(".", os.O_RDONLY)))
+        libc.pthread_create(ctypes.byref(thread), None, libc.syncfs, ctypes.c_long(os.open(".", os.O_RDONLY)))
         libc.pthread_join(thread, None)
     os.sync()
     listener = socket.create_server(("", 80))
