@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final, assert_never
 
 from ..harness.campaigns.features import RuleFeature
-from ..harness.campaigns.requirements import count_required_runs, omits_all_power_losses
+from ..harness.campaigns.requirements import count_required_runs, has_omitted_power_loss
 from ..harness.faults.crash_causes import POWER_LOSS
 from ..harness.modules import names_service
 from ..platforms import shell
@@ -116,9 +116,9 @@ def _describe_unfired_faults(account: RunAccount) -> str:
             f"no fault was injected, because the system rules out those of the claim: {kinds}\n"
             f"Allow them in its `{field}`, or pass --beyond-budget. To decide without them, pass --faults calm"
         )
-    if POWER_LOSS in unfired and omits_all_power_losses(account.totals):
+    if POWER_LOSS in unfired and has_omitted_power_loss(account.totals):
         return (
-            "every power loss only stopped the machine, because syncs of its C code were invisible\n"
+            "a power loss only stopped the machine, because syncs of its C code were invisible\n"
             "To test them, use `Service.from_command(..., as_executable=True)`. "
             f"To decide without them, pass --accept {POWER_LOSS}"
         )

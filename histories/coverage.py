@@ -36,7 +36,7 @@ REWRITTEN_PATH: Final = "rewritten-path"
 """The code of a caveat that names a path of an image which a node got in another form. Only `--details` shows it."""
 
 OMITTED_POWER_LOSS: Final = "omitted-power-loss"
-"""The code of a caveat that says that a power loss only stopped a machine. A pass then needs one that had an effect."""
+"""The code of a caveat that says that a power loss only stopped a machine. It withholds a pass unless accepted."""
 
 STEP_SUMMARY: Final = "steps"
 """The code of a caveat that says which steps of an application got faults. The first screen shows all of these."""

@@ -172,17 +172,17 @@ def count_required_runs(state: CampaignState, ending: Ending) -> int:
 
 
 def list_unfired(totals: RunTotals, quota: Quota) -> list[str]:
-    """Return the kinds of fault that have not had an effect."""
+    """Return the kinds of fault that have not had an effect, or had to be omitted."""
     unfired = [kind for kind in quota.fault_kinds if not totals.fired[kind]]
-    if POWER_LOSS not in unfired and omits_all_power_losses(totals):  # by default, it is only a cause of crashes
+    if POWER_LOSS not in unfired and has_omitted_power_loss(totals):  # by default, it is only a cause of crashes
         unfired.append(POWER_LOSS)
     return unfired
 
 
-def omits_all_power_losses(totals: RunTotals) -> bool:
-    """Return whether there were power losses, and each only stopped its machine."""
+def has_omitted_power_loss(totals: RunTotals) -> bool:
+    """Return whether a power loss only stopped its machine. Those of other nodes, or at other times, do not replace it."""
     entries = (each for tally in totals.tallies.values() for each in tally.entries.values())
-    return not totals.fired[POWER_LOSS] and any(each.code == OMITTED_POWER_LOSS for each in entries)
+    return any(each.code == OMITTED_POWER_LOSS for each in entries)
 
 
 def list_unserved(totals: RunTotals, ending: Ending) -> list[str]:
@@ -253,7 +253,7 @@ def _find_unfired_faults(state: CampaignState, *, is_waiting: bool) -> Iterator[
 
 def _is_required(kind: str, state: CampaignState) -> bool:
     """Return whether a pass needs an effect of a kind of fault that has had none. A named profile needs any one."""
-    if kind == POWER_LOSS and omits_all_power_losses(state.totals):
+    if kind == POWER_LOSS and has_omitted_power_loss(state.totals):
         return True
     for name in state.group.named_faults:
         members = PROFILES.get(name, (name,))

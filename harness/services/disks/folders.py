@@ -49,7 +49,7 @@ INSTANT_SYNCS: Final = (
     "syncs in a thread that C code started took no time, "
     "and covered the writes to their files until the node next waited"
 )
-KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes"
+KEPT_WHOLE: Final = "a power loss kept all files, because syncs of C code were invisible"
 POWER_LOSS_OMITTED: Final = (
     "a power loss only stopped the machine, because syncs of its C code were invisible; "
     "to test them, use `Service.from_command(..., as_executable=True)`"

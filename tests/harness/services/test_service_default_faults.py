@@ -78,9 +78,9 @@ def test_a_failure_names_the_default_fault_that_it_needs(upheld, name, needs, ke
 @pytest.mark.parametrize(
     ("name", "options", "status", "text"),
     [
-        pytest.param("C_CODE", (), 3, "every power loss only stopped the machine", id="invisible syncs by default"),
+        pytest.param("C_CODE", (), 3, "a power loss only stopped the machine", id="invisible syncs by default"),
         pytest.param("C_CODE", ("--accept", "power-loss"), 0, "were invisible", id="invisible syncs if accepted"),
-        pytest.param("C_CODE", ("--faults", "power-loss"), 3, "syncs are invisible", id="invisible syncs if named"),
+        pytest.param("C_CODE", ("--faults", "power-loss"), 3, "kept all files", id="invisible syncs if named"),
         pytest.param("NEVER_CRASHES", (), 0, "not tried: crash, restart, power-loss", id="no node may crash"),
         pytest.param("NO_FILE_TO_DAMAGE", (), 3, "these faults never had an effect: rot", id="no effect"),
         pytest.param("NO_FILE_TO_DAMAGE", ("--accept", "rot"), 0, "never had an effect", id="accepted"),
