@@ -60,6 +60,7 @@ BUGS = [
 ]
 
 DECIDED_AT_THE_END = {"elected_by_majority", "at_most_once"}
+ABOUT_MAJORITIES = {"commit_by_quorum", "committed_on_majority"}
 DIVERGENCE = {"election_safety", "state_machine_safety", "agreement"}
 FIGURE_3 = {*DIVERGENCE, "leader_append_only", "log_matching", "leader_completeness"}
 
@@ -139,7 +140,11 @@ def check(cluster, *, sparse):
     options, truth, trace = cluster.options, cluster.truth, cluster.trace(sparse=sparse)
     verdicts = {rule: checker.check(trace) for rule, checker in checkers(options, sparse=sparse).items()}
     exact = shown_by_sparse_notes(options) if sparse else verdicts.keys()
+    # The checkers identify a configuration by its index and term, which needs log matching.
+    has_unclear_members = options.changes_members and "log_matching" in truth.violated
     for rule, verdict in verdicts.items():
+        if has_unclear_members and rule in ABOUT_MAJORITIES and isinstance(verdict, Refuted):
+            continue
         truth.compare(rule, verdict, is_exact=rule in exact, is_timed=rule not in DECIDED_AT_THE_END)
     refuted = {rule for rule, verdict in verdicts.items() if isinstance(verdict, Refuted)}
     assert refuted or not truth.violated.keys() & (DIVERGENCE if sparse else FIGURE_3), options
