@@ -32,7 +32,7 @@ class Durable(LogProperty):
 
     The majority is taken from the configuration in force at the acknowledging node. While that configuration is
     uncommitted, the previous one also counts, because it may have committed the entry. A later configuration counts
-    once it is committed.
+    once it is committed, or if the entry was committed with it.
     """
 
     name = "durable"

@@ -19,7 +19,9 @@ Log indices start at 1.
 from __future__ import annotations
 
 from abc import abstractmethod
+from bisect import bisect_left
 from collections.abc import Callable, Mapping, Sequence
+from operator import itemgetter
 from typing import Any, ClassVar, Final
 
 from msgspec.structs import replace
@@ -45,6 +47,7 @@ class Replicas:
         self._initial_members = Members(0, tuple(nodes)) if nodes else None
         self._committed_members: Members | None = None
         self._highest_commit = 0
+        self._first_commits: list[tuple[int, Sequence[Members]]] = []  # each new highest, and its node's configurations
         self._highest_led: int | None = None
         self._promised_terms: dict[int, set[int]] = {}  # for each index that was acknowledged or committed
 
@@ -140,6 +143,8 @@ class Replicas:
         if replica.term is not None and self.is_complete("term"):
             latest_term = replica.term if latest_term is None else min(replica.term, latest_term)
         is_first, self._highest_commit = index > self._highest_commit, max(self._highest_commit, index)
+        if is_first:
+            self._first_commits.append((index, self.in_force(note.node)))
         has_counted = is_first or (change.leads is not None and self.is_complete("term"))
         if replica.leads is not None and not self.is_complete("configured"):
             has_counted = True  # even if it was deposed unnoticed, the entry needs a majority of the same members
@@ -159,7 +164,12 @@ class Replicas:
         term = number(note, "term")
         self._promised_terms.setdefault(index, set()).add(term)
         holders = self._holders(index, term)
-        quorum = Quorum(holders, self.in_force(note.node), replica.log.get(index), is_first=False, logs={})
+        in_force = self.in_force(note.node)
+        # A follower that answers may lack the newer configuration with which the leader has committed the entry.
+        at = bisect_left(self._first_commits, index, key=itemgetter(0))
+        if at < len(self._first_commits):
+            in_force = [*in_force, *(each for each in self._first_commits[at][1] if each.index > in_force[-1].index)]
+        quorum = Quorum(holders, in_force, replica.log.get(index), is_first=False, logs={})
         return replace(change, quorum=quorum)
 
     def _holders(self, index: int, term: int) -> dict[str, LogEntry | None]:

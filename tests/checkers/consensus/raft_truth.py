@@ -17,6 +17,9 @@ class Entry(NamedTuple):
     request: int = 0
 
 
+ABOUT_KEPT_ENTRIES = {"leader_completeness", "keeps_acknowledged", "durable", "committed_on_majority"}
+
+
 class RaftTruth(Truth):
     """Observes each change of a server. A method is called after a change of the disk, and before any other change."""
 
@@ -37,6 +40,7 @@ class RaftTruth(Truth):
         self.created = set()
         self.commits = {}  # the lowest term in which each index and entry was committed
         self.latest_terms = {}  # the highest term with a leader at the first commit of each
+        self.commit_configurations = {}  # that of the first server to commit each
         self.acknowledgements = {}
         self.committed_configuration = (0, initial_members)
         self.promises = {"durable": {}, "committed_on_majority": {}}
@@ -48,6 +52,11 @@ class RaftTruth(Truth):
         self.skipped = set()
         self.effects = defaultdict(set)  # the indices at which each request took effect
         self.executed = defaultdict(set)  # the requests of each server since its start
+
+    def require(self, rule, condition, *, is_visible=True):
+        # A snapshot shows only its last index and term. Without log matching, they do not determine the entries.
+        may_be_hidden = rule in ABOUT_KEPT_ENTRIES and self.options.compacts and "log_matching" in self.violated
+        super().require(rule, condition, is_visible=is_visible and not may_be_hidden)
 
     # --- terms and elections
 
@@ -89,9 +98,7 @@ class RaftTruth(Truth):
     def check_leaders(self, rule, entries, elections):
         for _, leader_term, log in elections:
             for (index, entry), term in entries.items():
-                # A snapshot shows no commands, so it hides which of two leaders of one term wrote an entry.
-                may_be_hidden = self.options.compacts and index <= len(log) and log[index - 1].term == entry.term
-                self.require(rule, leader_term <= term or holds(log, index, entry), is_visible=not may_be_hidden)
+                self.require(rule, leader_term <= term or holds(log, index, entry))
 
     # --- logs
 
@@ -142,6 +149,7 @@ class RaftTruth(Truth):
         new = {key: server.term for key in enumerate(server.log[:index], 1) if server.term < self.commits.get(key, 1e9)}
         self.commits |= new
         for key in new:
+            self.commit_configurations.setdefault(key, server.configuration())
             self.latest_terms.setdefault(key, max(term for _, term, _ in self.elections))
         self.check_leaders("leader_completeness", new, self.elections)
         self.require("agreement", is_function({(at, each.command) for at, each in self.commits}))
@@ -159,7 +167,9 @@ class RaftTruth(Truth):
         self.acknowledgements.setdefault((index, entry), entry.term)
         self.require("leader_only_writes", entry.term in self.led[server.name])
         self.check_answers()
-        self.promises["durable"].setdefault((index, entry), server.configuration())
+        configuration = server.configuration()
+        newest = max(configuration, self.commit_configurations.get((index, entry), configuration))
+        self.promises["durable"].setdefault((index, entry), newest)
         self.check_disks()
 
     def check_answers(self):

@@ -192,3 +192,8 @@ def test_a_monitor_stops_a_run_in_the_step_of_the_violation(seeds) -> None:
             if time is not None or rule not in {*DECIDED_AT_THE_END, "log_matching"}:
                 expected = max(note.time for note in verdict.anomaly.facts) if isinstance(verdict, Refuted) else None
                 assert time == expected, f"seed {seed}, {rule}"
+
+
+def test_a_follower_may_answer_without_the_configuration_that_committed_the_entry() -> None:
+    cluster = simulate(5000086, "follower-answers", notes_acknowledgements=True)
+    assert not isinstance(check(cluster, sparse=False)["durable"], Refuted)
