@@ -32,7 +32,7 @@ from .decisions import Decision, Indices, ignored, interpreted, unchecked
 from .deletes import reported_results
 from .grammar import NOT_FOUND, means_absent
 from .results import is_plain_acknowledgement, may_be_refusal
-from .stored import initial_values
+from .stored import StoredValues, initial_values
 from .view import NOTHING, Mask, OperationView
 lazy from .readings import is_refuted
 lazy from .workloads import KnownWorkload
@@ -61,10 +61,10 @@ def set_aside_optional_results(
             # Inference would take a constant false for a report at once, and refute a client that means nothing by it.
             rows = view.has_action(action) & view.has_type(view.result, bool)
             view.apply(interpreted("result", "treated as 0", ""), rows, result=view.column_of(rows, [0]))
-        elif type(model) in _REPORTING_MODELS and action in _REPORTERS and _returns_besides_null(view, action, 1):
+        elif (flag := _find_count_beside_null(view, model, action)) is not None:
             # Inference would leave it unchecked, as a possible old value. Old values are accepted here.
             rows = view.has_action(action) & view.has_type(view.result, int)
-            view.apply(interpreted("result", "treated as a flag", ""), rows, result=view.column_of(rows, [True]))
+            view.apply(interpreted("result", "treated as a flag", ""), rows, result=view.column_of(rows, [flag]))
         elif _reports_presence(view, model, action):
             decision = _accepted("it seems to say whether a value was there before, which the model does not check")
             view.apply(decision, view.has_action(action) & view.is_ok, result=MISSING)
@@ -228,6 +228,18 @@ def _returns_one_flag(view: OperationView, action: str) -> bool:
     """Return whether the results are all false, all 0 or all 1. For these clients, true is an acknowledgement."""
     types, results = {*view.results(action)}, view.distinct_results(action)
     return (types, results) in (({bool}, [False]), ({int}, [0]), ({int}, [1]))
+
+
+def _find_count_beside_null(view: OperationView, model: Model[Any], action: str) -> bool | None:
+    """Return the flag for the 1, or for a removal's 0, that some calls return while all others return null."""
+    if type(model) not in _REPORTING_MODELS or action not in _REPORTERS:
+        return None
+    if _returns_besides_null(view, action, 1):
+        return True
+    may_be_old_value = action == "delete" and 0 in StoredValues(view, model)
+    if action in _REMOVALS and _returns_besides_null(view, action, 0) and not may_be_old_value:
+        return False
+    return None
 
 
 def _returns_besides_null(view: OperationView, action: str, result: Value) -> bool:

@@ -37,6 +37,9 @@ test_flags = verdicts(
     case("false if absent", UPHELD, calls("add", "null") + calls("remove", "null false") + LACKS, SET),
     case("false if a key is absent", UPHELD, deletes("null false"), KV),
     case("false although the key is present", UNDECIDED, deletes("false null"), KV),
+    case("0 although the key is present", UNDECIDED, deletes("0 null"), KV),
+    case("0 if a key is absent", UPHELD, deletes("null 0"), KV),
+    case("0 for a present element", REFUTED, calls("add", "null") + calls("remove", "0 null") + LACKS, SET),
     case("right flags of deletes and null", UPHELD, deletes("true null false"), KV),
     case("one key is deleted twice", UNDECIDED, deletes("1 1 null"), KV),
     case(
