@@ -88,6 +88,8 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
         on_names_changed("create", resolved)
     elif flags & os.O_TRUNC and is_own(resolved):
         _on_truncated(descriptor, 0)
+    if flags & os.O_ACCMODE and JOURNAL.is_active:
+        JOURNAL.track_opening(fstat(descriptor))
     if resolved in RANDOM_DEVICES:
         _used.add("random")
     return descriptor

@@ -1,6 +1,6 @@
 """Syncs, which take virtual time and tell `folders.Folder` what becomes durable.
 
-A sync sends only the new end of a file that has only been appended to. It sends other files whole.
+A sync sends only the new end of a file that can only have been appended to. It sends other files whole.
 """
 
 from __future__ import annotations
@@ -14,12 +14,11 @@ from contextlib import suppress
 from fcntl import F_GETFL, fcntl
 from functools import partial
 from io import FileIO
-from os import fstat
+from os import fstat, listdir, lseek
 from os import open as real_open
 from os import stat as real_stat
 from time import time_ns as real_time_ns
 from typing import Any, Final
-from zlib import crc32
 
 from ...disks.contents import read_range
 from ...disks.handles import read_handle
@@ -53,8 +52,9 @@ class Journal:
     Attributes:
         is_active: Whether a crash may be a power loss. Otherwise, a sync only takes time.
         has_new_names: Whether any name may have changed.
-        lengths: For each inode, the length of a prefix to which no write was seen since its last sync.
+        lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
         unseen: The inodes that can change unnoticed, through a memory map or C code.
+        opened: Those that Python code has opened for writing. C code may have written any other.
         follows_c_code: Whether the syncs of C code are trapped, so that its files are tracked too; see `c_syncs`.
         sees_all_writes: Whether the position of each write is noted, as for a Go server.
         writer_syncs: Whether the write in progress is one of Python code, whose sync follows outside the trap.
@@ -65,9 +65,10 @@ class Journal:
         self.sees_all_writes = self.follows_c_code = self.writer_syncs = False
         self.lengths: dict[int, int] = {}
         self.unseen: set[int] = set()
-        self._checksums: dict[int, int] = {}  # of each file at its last sync, unless all writes are seen
+        self.opened: set[int] = set()
         self._handles: dict[int, bytes] = {}  # of the files that had a name at the last sync
         self._folder_times: dict[str, int] = {}
+        self._synced_times_ns: dict[int, int] = {}
         self._begun = self._completed = 0
 
     def boot(self) -> None:
@@ -77,6 +78,7 @@ class Journal:
     def track(self, inode: int, *, is_created: bool) -> None:
         self.has_new_names = True
         self.lengths.pop(inode, None)
+        self.opened.discard(inode)
         # A removal may still fail. If the next sync will notice it anyway, the file is therefore kept until then.
         if self.is_active and (is_created or not self.follows_c_code):
             self._handles.pop(inode, None)
@@ -104,6 +106,7 @@ class Journal:
         for inode, handle in self._handles.items():
             if handles.get(inode) != handle:
                 self.lengths.pop(inode, None)
+                self.opened.discard(inode)
                 LINK.emit("file", inode, False, 0)  # an effect has no keywords
         for inode, handle in handles.items():
             if self._handles.get(inode) != handle:
@@ -133,6 +136,12 @@ class Journal:
             with suppress(OSError):  # the resizing call reports it
                 return real_stat(file).st_size
         return None
+
+    def track_opening(self, status: os.stat_result) -> None:
+        """Record that Python code has opened a file for writing. C code may have changed it since its last sync."""
+        self.opened.add(status.st_ino)
+        if not self.sees_all_writes and status.st_mtime_ns != self._synced_times_ns.get(status.st_ino):
+            self.lengths.pop(status.st_ino, None)
 
     def track_unseen_writes(self, inode: int) -> None:
         self.unseen.add(inode)
@@ -206,26 +215,20 @@ class Journal:
             stamp(file.fileno())
             status = fstat(file.fileno())
             size = status.st_size
-            if part is None:
-                start, end = self._pass_synced_prefix(inode, file.fileno(), size), size
-            else:
-                start, end = min(part.start, size), min(part.stop, size)
-                self.lengths.pop(inode, None)
+            start = min(self.lengths.get(inode, 0) if part is None else part.start, size)
+            end = size if part is None else min(part.stop, size)
             data = read_range(file.fileno(), start, end)
+        if part is None and self._sees_overwrites(inode):
+            self.lengths[inode] = size
+            self._synced_times_ns[inode] = status.st_mtime_ns
+        else:
+            self.lengths.pop(inode, None)
         return inode, status.st_mtime_ns, start, end, size, data
 
-    def _pass_synced_prefix(self, inode: int, descriptor: int, size: int) -> int:
-        """Return the length of a prefix that is as it was at the last sync, and record that the whole file now is."""
-        length = min(self.lengths.pop(inode, 0), size)
+    def _sees_overwrites(self, inode: int) -> bool:
         if inode in self.unseen:
-            return 0
-        self.lengths[inode] = size
-        if self.sees_all_writes:
-            return length
-        # Any code of a Python program may have overwritten it through a descriptor of its own.
-        is_unchanged = crc32(read_range(descriptor, 0, length)) == self._checksums.get(inode)
-        self._checksums[inode] = crc32(read_range(descriptor, 0, size))
-        return length if is_unchanged else 0
+            return False
+        return self.sees_all_writes or (inode in self.opened and not _can_overwrite(inode))
 
     def note_position(self, descriptor: int, offset: int) -> int:
         """Record that a descriptor may write at `offset`, and return the offset."""
@@ -258,6 +261,19 @@ def _read_change_time(path: str) -> int:
 def _appends(descriptor: int) -> bool:
     flags = fcntl(descriptor, F_GETFL)
     return bool(flags & os.O_APPEND) or not flags & os.O_ACCMODE
+
+
+def _can_overwrite(inode: int) -> bool:
+    for descriptor in map(int, listdir("/dev/fd")):
+        with suppress(OSError):
+            status = fstat(descriptor)
+            if (
+                status.st_ino == inode
+                and not _appends(descriptor)
+                and lseek(descriptor, 0, os.SEEK_CUR) < status.st_size
+            ):
+                return True
+    return False
 
 
 def to_open_flags(write_flags: int) -> int:
