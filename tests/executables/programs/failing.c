@@ -100,8 +100,8 @@ static long perform(const char *line) {
     ON("poll") return poll(0, 0, 1), perform(rest);
     ON("join") {
         pthread_t other;
-        pthread_create(&other, 0, (void *(*)(void *))(void (*)(void))usleep, (void *)1000);
-        return pthread_join(other, 0), perform(rest);
+        pthread_create(&other, 0, (void *(*)(void *))(void (*)(void))usleep, (void *)(long)number);
+        return pthread_join(other, 0), perform(strchr(rest, ' ') + 1);
     }
     ON("sleep") return usleep(1), perform(rest);
     ON("exit") exit(number);

@@ -119,7 +119,8 @@ class Thread:
         panic_heading: The last line that it has printed, if the message of a panic follows it, or "".
         assertion: The message of a failed assertion that it has printed since it last asked for input, or "".
         runtime_error: The same for a detected memory error, or a failed check of Go or Rust.
-        network_error: What its calls on sockets have met since then, unless it has sent data or been woken later.
+        network_error: What its calls on sockets have met since then.
+        reaction_end_ns: The time after which that is forgotten once it sends data, or another thread wakes it.
         id_address: The futex that is cleared when it ends, or 0.
         robust_list: The address of the list of robust mutexes that it holds, or 0.
         affinity, policy: What it has told the scheduler, which ignores them.
@@ -150,6 +151,7 @@ class Thread:
         self.assertion = ""
         self.runtime_error = ""
         self.network_error: NetworkError = ""
+        self.reaction_end_ns = 0
         self.id_address = 0
         self.robust_list = 0
         self.affinity = -1
