@@ -36,7 +36,9 @@ _ARGUMENT: Final = rb"""(?![-,:\]}])((?<=')[^'\n]{1,256}(?=')|(?<=")[^"\\\n]{1,2
 _OPTIONS: Final = rb"""(?=[ "'\\])[^\n;|&]{,200}?(?<=[ "'])"""
 """The words between a program and one of its options."""
 
-_HEADER: Final = rb"(?:api-?key|-(?:auth|access|secret)-key|(?<!fencing)(?<!lease)(?<!lock)-token|-secret|-password)"
+_HEADER: Final = (
+    rb"(?:api-?key|-(?:auth|access|secret)-key|(?:api|auth|access|private|security|vault)-token|-secret|-password)"
+)
 _HEADER_HINTS: Final = b"apikey -key -token -secret -password"
 _PARAMETER: Final = rb"(?:passw(?:or)?d|pwd|secret(?:_key)?|api[_-]?key|(?:access|auth|refresh|private|security).token)"
 _PARAMETER_HINTS: Final = b"passwd= password= pwd= secret= key= token="
@@ -45,6 +47,7 @@ _BULK: Final = rb"\$\d+\r\n[^\r]{,256}\r\n"
 IN_MESSAGES: Final = (
     _at(b"authorization:", rb"\n(?:proxy-)?authorization: *(?:[a-z][\w-]{,30} )?([^\r\n]+)"),
     _at(_HEADER_HINTS, rb"\n[\w-]{,40}?%b: *([^\r\n]+)" % _HEADER),
+    _at(b"-token:", rb"\n[\w-]{,40}?-token: *([^\r\n]+)", is_certain=False),  # it may be that of a lock or a page
     _at(b"cookie:", rb"\ncookie:[^=\r\n]*=([^\r\n]+)"),
     _at(b"cookie:", rb"\nset-cookie:[^=\r\n]*=([^;\r\n]+)"),
     _at(_PARAMETER_HINTS, rb"(?:\A|\r\n\r\n)\w{,40}?%b=([^&\s]+)" % _PARAMETER),  # the first field of a form
@@ -53,6 +56,7 @@ IN_MESSAGES: Final = (
     _at(b"hello", rb"\$5\r\nHELLO\r\n%b\$4\r\nAUTH\r\n%b\$\d+\r\n([^\r]+)" % (_BULK, _BULK)),
     _at(b"requirepass masterauth", rb"\$3\r\nSET\r\n\$\d+\r\n(?:requirepass|masterauth)\r\n\$\d+\r\n([^\r]+)"),
     _at(b"auth", rb"(?:\A|\r\n)(?<!\$\d\r\n)(?<!\$\d\d\r\n)(?-i:AUTH) (?!LOGIN\r)(?:\S+ )?(\S+)(?=\r\n)"),
+    _at(b"setuser", rb"(?<=[\n ])[<>](\S+)"),  # the hint alone limits it to Redis's ACL SETUSER
     # The metadata of a simulated gRPC call.
     _at(b'","', rb'\["(?:authorization|cookie|[\w-]{,40}?%b)","([^"\\]+)' % _HEADER),
 )
@@ -62,7 +66,7 @@ IN_TEXT: Final = (
     # A URL, and data source names: `app:PASSWORD@tcp(db)/shop` and `host=db password=PASSWORD`.
     _at(b"@", rb"""://[^/:@\s"\\]*:(?!password@)([^/?#\s",]+)(?=@)"""),
     _at(b"@", rb"""(?<![\w.-])[\w.-]++:(?!//)([^\s"']{1,128}?)(?=@(?:tcp6?\(|unix\(|(?:[\w.-]{1,64}:\d{2,5})?/\w))"""),
-    _at(b"password= pwd=", rb"""=[^\s,;"=]{1,128}+[ ;]{1,4}(?:password|pwd)='?(%b)""" % _BARE),
+    _at(b"password= pwd=", rb"""=[^\s,;"=]{1,128}+(?:[ ;]{1,4}password|; ?pwd)='?(%b)""" % _BARE),
     _at(_PARAMETER_HINTS, rb"""[?&][\w-]{,40}?%b=([^\0- "'\\&#]++)""" % _PARAMETER),
     _at(b"token= sig= signature=", rb"[?&](?:token|sig|(?:x-\w+-)?signature)=([\w%.~+/=-]{8,}+)", is_certain=False),
     _at(b"key=", rb"[?&]key=(?=[\w-]{,40}?(?-i:[A-Z]))([\w-]{32,}+)"),  # a shorter one is the key of a store
@@ -92,9 +96,9 @@ IN_TEXT: Final = (
     _at(b"mysql mariadb", rb"\b(?:mysql|mariadb)-?(?:admin|dump)?%b(?-i:-p)(?!ort\b)'?%b" % (_OPTIONS, _ARGUMENT)),
     _at(b"mongosh sshpass", rb"(?:mongosh|sshpass)%b(?-i:-p)%b%b" % (_OPTIONS, _GAP, _ARGUMENT)),
     _at(b"curl etcdctl", rb"(?:curl|etcdctl)%b(?-i:-u|--user)(?:=|%b)[\w.@-]*+:(%b)" % (_OPTIONS, _GAP, _BARE)),
-    _at(b"password= pwd=", rb"(?<![\w-])(?:password|pwd)='?(%b)(?='?[ ;]{1,4}[a-z]{2,16}=)" % _BARE),
+    _at(b"password=", rb"(?<![\w-])password=(?=\S{1,256}?[ ;]{1,4}[a-z]{2,16}=)'?(%b)" % _BARE),
     _at(b"auth", rb"(?-i:\bAUTH) [\w-]{1,64}+ (%b)" % _BARE, is_certain=False),  # after the name of a user
-    _at(b"setuser", rb"""SETUSER(?s:.){,200}?[\n'"]>(%b)""" % _BARE),
+    _at(b"setuser", rb"""SETUSER(?s:.){,200}?['"]>(%b)""" % _BARE),
 )
 """Positions in commands, variables, logs and source code. A message may contain any of them too."""
 

@@ -25,13 +25,10 @@ _SECRET_NAME: Final = re.compile(
     | _(KEY|PASS|PWD|AUTH) _? \d* $
     """
 )
-_SETTING_NAME: Final = re.compile(
-    r"""(?ix)
-    (ROUTING|BINDING|PARTITION|SHARD|SORT|PRIMARY|CACHE|QUEUE|STREAM|LOCK)_KEY$
-    | TOKEN_(ISSUER|AUDIENCE|TYPE|HEADER|PREFIX|SCOPE|ALGORITHM)$
-    """
+_CERTAIN_NAME: Final = re.compile(
+    r"(?i)PASS|PWD|SECRET|CREDENTIAL|AUTH|TOKENS?_?\d*$|(API|ACCESS|PRIVATE|SIGNING|ENCRYPTION|MASTER)_?KEY"
 )
-"""The secret names that are usually those of settings. A passphrase consists of words too, so no value proves that."""
+"""The other secret names, such as ROUTING_KEY and TOKEN_ISSUER, may as well be those of settings."""
 
 _LOCATION_NAME: Final = re.compile(r"(?i)_(FILE|PATH|DIR|URL|ENDPOINT|NAME)$")
 _ORDINARY: Final = re.compile(r"[A-Z]?[a-z]{,12}|[\d.]{,20}")
@@ -133,7 +130,9 @@ def is_name(value: str) -> bool:
 def is_setting(name: str, value: str) -> bool:
     """Return whether a variable only looks like a secret. It is not masked, but a saved run may refer to it."""
     variable = re.sub(r"\.value\d+$", "", name)
-    return bool(_SETTING_NAME.search(variable)) and is_name(value)
+    # A passphrase consists of words too, but has no namespace.
+    is_qualified_name = is_name(value) and any(separator in value for separator in ".:/")
+    return _is_secret_name(variable) and not _CERTAIN_NAME.search(variable) and is_qualified_name
 
 
 def _is_secret_name(name: str) -> bool:
