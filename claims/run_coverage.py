@@ -14,14 +14,21 @@ from ..harness.campaigns.executors import Limits
 from ..harness.campaigns.executors.work import HANG_TIMEOUT_S, MEMORY_MAX
 from ..harness.campaigns.features import key_of, select_features
 from ..harness.campaigns.policy import TRIAL_SHARE
-from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, list_unfired, list_unserved
+from ..harness.campaigns.requirements import (
+    Ending,
+    Shortfall,
+    ShortfallKind,
+    has_omitted_power_loss,
+    list_unfired,
+    list_unserved,
+)
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
 from ..harness.campaigns.tallies import KNOWN_FAILURE, ClaimTally, RunTotals
 from ..harness.faults.crash_causes import POWER_LOSS
 from ..harness.modules import names_service
 from ..harness.services.plans.faults import RESET
-from ..histories.coverage import Coverage, CoverageEntry, Treatment
+from ..histories.coverage import OMITTED_POWER_LOSS, Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
 from ..platforms import shell
 from ..usercode.ownership import display_path
@@ -147,13 +154,11 @@ class RunAccount:
 
     def _fault_entries(self) -> Iterator[CoverageEntry]:
         for kind in list_unfired(self.totals, self.campaign.quota):
-            yield CoverageEntry(
-                kind="fault",
-                name=kind,
-                treatment=self._treatment("fault", kind),
-                reason="never had an effect",
-                remedy=f"raise --runs, or pass {self.fired_faults_option()}",
-            )
+            entry = partial(CoverageEntry, kind="fault", name=kind, treatment=self._treatment("fault", kind))
+            if kind == POWER_LOSS and has_omitted_power_loss(self.totals):
+                yield entry(reason="had to be omitted", remedy="run the node as an executable", code=OMITTED_POWER_LOSS)
+            else:
+                yield entry(reason="never had an effect", remedy=f"raise --runs, or pass {self.fired_faults_option()}")
 
     def fired_faults_option(self) -> str:
         """Return the option that selects only the fault kinds that had an effect."""
