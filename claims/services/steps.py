@@ -71,7 +71,8 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
         yield caveat(name=f"only the random search ran: {found.gap or 'these faults apply to no step of a call'}")
         return
 
-    planned = [trial for run in runs for trial in run]
+    # A correct lock may keep a rival from the step at which it would be crossed, so those trials are not counted.
+    planned = [trial for run in runs for trial in run if not trial.is_crossed]
     missed = {trial for trial in planned if not _has_struck(trial, uses)}
     by_step = group_by(planned, lambda trial: trial.step)
     entries = [_describe(step, by_step[step], missed) for step in found.steps if step in by_step]
@@ -100,7 +101,7 @@ def _list_first(names: Sequence[str]) -> str:
 
 
 def _has_struck(trial: Trial, uses: Mapping[str, int]) -> bool:
-    step, fault, rival = trial
+    step, fault, rival, _ = trial
     return bool(uses.get(f"{key_of(STRUCK)}: {_name_trial(fault, rival, step.action, step.name, step.occurrence)}"))
 
 

@@ -95,8 +95,6 @@ def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str,
         yield {"fault": SINGLE_KINDS[fault.fault], "amount_ns": 0, "count": 0}
     if fault.undo_after_ns is not None and not step_of(fault):
         yield {"undo_after_ns": None}
-    if fault.stall_ns:
-        yield {"stall_ns": 0}
     if fault.one_way:
         yield {"one_way": False}
     if fault.messages:

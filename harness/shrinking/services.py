@@ -79,6 +79,13 @@ def remove_few_faults(failure: Failure) -> Proposals:
     yield from _remove_parts(failure.plan.faults, partial(with_faults, failure.plan))
 
 
+def remove_long_stalls(failure: Failure) -> Proposals:
+    """Let no time be skipped. A needless stall would make a plain race look like an expired lease."""
+    faults = failure.plan.faults
+    if any(each.stall_ns for each in faults):
+        yield with_faults(failure.plan, [replace(each, stall_ns=0) for each in faults])
+
+
 def replace_slow_disk(failure: Failure) -> Proposals:
     """Drop a slow disk that only keeps a sync in flight until a power loss. Let a reply during that sync trigger it."""
     match failure.plan.faults:
@@ -163,6 +170,7 @@ CUTTING_PASSES: Final = (
 REMOVAL_PASSES: Final = (
     remove_quarters_of_operations,
     remove_few_faults,
+    remove_long_stalls,
     remove_other_operations,
     shorten_counterexample,
     replace_slow_disk,

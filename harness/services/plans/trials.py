@@ -8,6 +8,7 @@ another call comes first. The fault is one of these:
 - a held reply, during which a *rival* calls with the same key. It arrives when the rival has returned, or after a
   fixed time if one of the two has work after its response;
 - a *long stall*: a held reply at whose start a minute passes on all wall clocks, so that the rival finds leases expired.
+  At a read it is also *crossed*: the rival is held at the same step, so that both have read before either writes.
 
 For a step that only contention causes, a held reply and its rival come before the kill or the lost reply.
 
@@ -44,11 +45,17 @@ PAUSE: Final = "pause"
 
 
 class Trial(NamedTuple):
-    """A kind of fault at a step. `rival` is the action that is called during a held reply, or ""."""
+    """A kind of fault at a step.
+
+    Attributes:
+        rival: The action that is called during a held reply, or "".
+        is_crossed: Whether the rival waits at the same step while the first call finishes.
+    """
 
     step: Step
     fault: str
     rival: str = ""
+    is_crossed: bool = False
 
     @property
     def actions(self) -> tuple[str, str]:
@@ -70,14 +77,15 @@ def list_trials(service: Service, found: StepList, profile: str) -> list[tuple[T
 
 
 def list_long_stalls(service: Service, found: StepList, profile: str) -> list[Trial]:
-    """Return the long stalls that these faults allow: one for each rival that changes anything and lets nothing expire."""
+    """Return the long stalls that these faults allow: those whose rival changes anything, unless data expires."""
     if PAUSE not in fault_kinds(service, profile):
         return []
     held = [each for each in _rank_trials(service, found) if each.fault == REPLY_HELD]
     writers = {step.action for step in found.steps if step.details.is_change and not step.is_shared}
-    return [
-        each._replace(fault=LONG_STALL) for each in held if each.rival in writers and each.actions not in found.expiry
-    ]
+    held = [each for each in held if each.rival in writers and each.actions not in found.expiry]
+    stalls = [each._replace(fault=LONG_STALL) for each in held]
+    at_reads = (each for each in stalls if each.rival == each.step.action and not each.step.details.is_change)
+    return [*stalls, *(each._replace(is_crossed=True) for each in at_reads)]
 
 
 def _rank_trials(service: Service, found: StepList) -> list[Trial]:
@@ -123,7 +131,7 @@ def add_trials(
     def add_call(action: Action, number: int, **fields: Any) -> None:
         operations.append(replace(with_own_key(action.sample, number), client=len(operations), **fields))
 
-    for number, (step, kind, rival_action) in enumerate(trials, 1):
+    for number, (step, kind, rival_action, is_crossed) in enumerate(trials, 1):
         action = found.actions[step.action]
         rival = found.actions[rival_action or step.action]
         add_call(action, number, at_ns=at_ns)
@@ -141,6 +149,10 @@ def add_trials(
                 fault = replace(fault, amount_ns=held_ns)  # the work goes on after the rival has returned
             faults.append(replace(fault, undo_after_ns=held_ns, stall_ns=STALL_NS if kind == LONG_STALL else 0))
             length_ns += held_ns
+            if is_crossed:
+                at_rivals_step = _fault_at(step._replace(skipped=step.occurrence), REPLY_HELD, at_ns)
+                faults.append(replace(at_rivals_step, undo_after_ns=held_ns + action.length_ns))
+                length_ns += held_ns + action.length_ns
             add_call(rival, number, at_ns=at_ns, node=rival_node, is_rival=True)
         if kind == KILL:
             faults.append(replace(_fault_at(step, KILL, at_ns), cause="kill"))

@@ -110,12 +110,12 @@ def draw():
 
 def test_the_random_search_follows_the_trials(draw):
     plans = [draw(number) for number in range(4)]
-    assert [len(each.faults) for each in plans[:3]] == [TRIALS_PER_RUN, 4, 1]
+    assert [len(each.faults) for each in plans[:3]] == [TRIALS_PER_RUN, 6, 1]
     assert [each.style == STEPS for each in plans] == [True, True, True, False]
 
 
 def test_long_stalls_have_runs_of_their_own(draw):
-    assert [{each.stall_ns for each in draw(number).faults} for number in range(3)] == [{0}, {60 * SECOND}, {0}]
+    assert [max(each.stall_ns for each in draw(number).faults) for number in range(3)] == [0, 60 * SECOND, 0]
 
 
 @pytest.mark.parametrize(("profile", "kinds"), [(ALL, ["crash", "reply-lost"]), ("crash,reset", [])])
@@ -317,6 +317,15 @@ def test_a_key_that_expires_by_design_hides_no_lease_of_another_action(upheld):
     result = upheld("run", f"{LEASES}:UNFENCED_AND_IDEMPOTENT", "--executor", "inline", "--runs", "3")
     assert result.status == 1
     assert "(no long stalls without `pause` in `faults`)" in words(result.out)
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs simulated services")
+def test_a_fence_that_only_writes_check_is_refuted(upheld):
+    result = upheld("run", f"{LEASES}:HALF_FENCED", "--executor", "inline", "--runs", "4")
+    assert (result.status, "a result was given twice" in words(result.out)) == (1, True)
+    [path] = Path("runs").glob("leases-*/reference-*/plan.json")
+    assert read_plan(path).size == (2, 2)
 
 
 @pytest.mark.slow

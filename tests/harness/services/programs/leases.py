@@ -49,6 +49,17 @@ def take_ticket(key, number):
     return 0 if is_outdated and "unfenced" not in sys.argv else ticket
 
 
+def take_half_fenced(key, number):
+    """Only the write checks the fencing token, so a stalled holder may write between its successor's read and write."""
+    if change("claim", f"lock-{key}", number):
+        return 0
+    token = change("add", f"tokens-{key}", 1) + 1
+    ticket = read(f"last-{key}") % 1000 + 1
+    is_outdated = change("raise", f"last-{key}", token * 1000 + ticket) // 1000 > token
+    change("set", f"lock-{key}", 0)
+    return 0 if is_outdated else ticket
+
+
 def pay(key, number):
     """Return 1 unless the idempotency key is in use."""
     if change("claim", f"paid-{key}", number):
@@ -128,6 +139,7 @@ def describe(version, client=ask, always=results_differ, faults="pause", **optio
 
 UNFENCED = describe("unfenced")
 FENCED = describe("fenced")
+HALF_FENCED = describe("half")
 REPEATS = describe("repeats", faults="delay,reset")
 IDEMPOTENT = describe("pay")
 UNFENCED_AND_IDEMPOTENT = describe("sell unfenced", ask_by_action, actions="ticket,pay")
@@ -137,5 +149,5 @@ CACHE = describe("keep", ask_cache, always=bool, model="kv", actions="get,put")
 if __name__ == "__main__":
     if "store" in sys.argv:
         serve(HTTPServer, 7000, store)
-    handlers = {"pay": pay, "hold": hold, "keep": keep, "sell": sell}
+    handlers = {"pay": pay, "hold": hold, "keep": keep, "sell": sell, "half": take_half_fenced}
     serve(ThreadingHTTPServer, 8000, handlers.get(sys.argv[1], take_ticket))
