@@ -14,10 +14,11 @@ from ...harness.faults.steps import REPLY_HELD, REPLY_LOST, STEP
 from ...harness.services.campaign.tactics import planner_of
 from ...harness.services.diagnostics import ABANDONED
 from ...harness.services.plans.steps import Step, StepList
-from ...harness.services.plans.trials import KILL, LONG_STALL, PAUSE, Trial, list_trials
+from ...harness.services.plans.trials import KILL, LONG_STALL, PAUSE, STALL_NS, Trial, list_trials
 from ...histories.coverage import STEP_SUMMARY, CoverageEntry, Treatment
 from ...histories.evidence import Evidence
 from ...histories.text import counted
+from ...impl.node import SECOND
 
 NAMES: Final = {KILL: "a kill", REPLY_LOST: "a lost reply", REPLY_HELD: "a rival call", LONG_STALL: "a long stall"}
 NAMED_MAX: Final = 3
@@ -81,8 +82,9 @@ def step_entries(group: RunGroup, uses: Mapping[str, int]) -> Iterator[CoverageE
     possible = Counter(fault for _, fault in {(each.step, each.fault) for each in planned})
     reached = possible - Counter(fault for _, fault in {(each.step, each.fault) for each in missed})
     counts = [f"{name} at {reached[fault]} of {possible[fault]}" for fault, name in NAMES.items() if possible[fault]]
+    length = f" ({STALL_NS // SECOND} s each)" * bool(possible[LONG_STALL])  # a longer lease never expired
     remedy = "; raise --runs for the rest" * (len(runs) > len(group.trial_seeds))
-    yield caveat(name=f"{counted(len(entries), 'step')}: {', '.join(counts)}{remedy}")
+    yield caveat(name=f"{counted(len(entries), 'step')}: {', '.join(counts)}{length}{remedy}")
     if unreached := [each.name for each in entries if not each.count]:
         yield caveat(name=f"no fault reached {_list_first(unreached)}")
     if found.expiry and PAUSE in group.kinds:

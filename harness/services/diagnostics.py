@@ -58,6 +58,9 @@ UNCONFINED: Final = "unconfined"
 OPENED_DATABASE: Final = "opened-database"
 """A machine of the Python runtime opened an SQLite file for writing. No crash falls between SQLite's changes to it."""
 
+SYNCED_IN_C: Final = "synced-in-c"
+"""The same holds for other C code, which has made a sync."""
+
 MADE_SHARED: Final = "made-shared"
 """A client has got the result of the service's `shared`, so the action of its call begins."""
 

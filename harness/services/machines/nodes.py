@@ -47,6 +47,7 @@ from ..diagnostics import (
     MISSING_CALL,
     OPENED_DATABASE,
     REIMPORTED,
+    SYNCED_IN_C,
     UNCONFINED,
     WAITING,
     Exit,
@@ -138,6 +139,7 @@ class ServiceNode:
             "invariant_called": partial(self.diagnose, INVARIANT_CALLED),
             "assertion_vanished": partial(self.diagnose, ASSERTION_VANISHED),
             "opened_database": partial(self.diagnose, OPENED_DATABASE),
+            "synced_in_c": partial(self.diagnose, SYNCED_IN_C),
             "unconfined": partial(self.diagnose, UNCONFINED),
             "bytecode": lambda path, data: SourceFileLoader("", "").set_data(path, data),
             "compiled": lambda file: current_run().server.precompile(file),  # noqa: PLW0108  # the run begins later

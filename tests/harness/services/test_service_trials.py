@@ -316,7 +316,7 @@ def test_correct_code_whose_keys_expire_is_upheld(upheld, name, line):
 def test_a_key_that_expires_by_design_hides_no_lease_of_another_action(upheld):
     result = upheld("run", f"{LEASES}:UNFENCED_AND_IDEMPOTENT", "--executor", "inline", "--runs", "3")
     assert result.status == 1
-    assert "(no long stalls without `pause` in `faults`)" in words(result.out)
+    assert "(to omit these, remove `pause` from `faults`)" in words(result.out)
 
 
 @pytest.mark.slow
@@ -371,7 +371,10 @@ def test_a_pass_adds_up_the_steps_over_workers_and_a_resume(upheld):
 @pytest.mark.parametrize(
     ("steps_max", "line"),
     [
-        (steps.STEPS_MAX, "a long stall at 0 of 6; raise --runs for the rest no fault reached call: POST /seat-?"),
+        (
+            steps.STEPS_MAX,
+            "a long stall at 0 of 6 (60 s each); raise --runs for the rest no fault reached call: POST /seat-?",
+        ),
         (3, "only the random search ran: the calls have 6 steps, and the limit is 3"),
         (6, "other steps got only the random search: the calls have 8 steps, and the limit is 6"),
     ],

@@ -19,6 +19,7 @@ import os
 import struct
 from collections.abc import Sequence
 from fcntl import F_DUPFD, F_DUPFD_CLOEXEC, F_GETFL, fcntl
+from functools import cache
 from io import FileIO
 from typing import Any, Final
 
@@ -92,6 +93,7 @@ def answer(name: str, number: int, arguments: Sequence[int]) -> int:
         return 0 if name in C_SYNCS else _repeat(number, arguments)
     try:
         if name in C_SYNCS:
+            _report_first_sync()
             return _sync(name, number, arguments)
         result = _repeat(number, arguments)
         if result < 0:
@@ -105,6 +107,11 @@ def answer(name: str, number: int, arguments: Sequence[int]) -> int:
     except OSError as error:
         return -(error.errno or 0)
     return result
+
+
+@cache
+def _report_first_sync() -> None:
+    LINK.emit("synced_in_c")
 
 
 def _repeat(number: int, arguments: Sequence[int]) -> int:
