@@ -167,4 +167,4 @@ def test_debugger_sessions(tmp_path, *, before_read, options, script, expected, 
 def test_a_campaign_ignores_breakpoints_and_prints_the_brief_account(tmp_path):
     result = command(prepare(tmp_path, "breakpoint(); "), "run", PROGRAM.name)
     assert "200 OK" in result.stdout
-    assert not re.search("Pdb|stored", result.stderr)
+    assert not re.search("(?m)Pdb|^stored", result.stderr)  # on a slow machine, a preview quotes the output
