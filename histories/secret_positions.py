@@ -39,7 +39,7 @@ _OPTIONS: Final = rb"""(?=[ "'\\])[^\n;|&]{,200}?(?<=[ "'])"""
 _HEADER: Final = (
     rb"(?:api-?key|-(?:auth|access|secret)-key|(?:api|auth|access|private|security|vault)-token|-secret|-password)"
 )
-_HEADER_HINTS: Final = b"apikey -key -token -secret -password"
+_HEADER_HINTS: Final = b"apikey api-key auth-key access-key -token -secret -password"
 _PARAMETER: Final = rb"(?:passw(?:or)?d|pwd|secret(?:_key)?|api[_-]?key|(?:access|auth|refresh|private|security).token)"
 _PARAMETER_HINTS: Final = b"passwd= password= pwd= secret= key= token="
 _BULK: Final = rb"\$\d+\r\n[^\r]{,256}\r\n"
@@ -87,7 +87,7 @@ IN_TEXT: Final = (
         rb"\b(?:SET PASSWORD ?=|PASSWORD|IDENTIFIED(?: WITH \w+)? BY) +E?'(?! )((?:[^']|''){1,256})'",
     ),
     _at(
-        b"pass auth secret key",
+        b"--",
         rb"(?<![\w-])--(?!no-)[\w-]{,40}?(?:passw(?:or)?d|requirepass|masterauth|(?:secret|access|master|api)[-_]?key)"
         rb"(?:=(?:%b)?|%b)%b" % (_QUOTE, _GAP, _ARGUMENT),
         is_certain=False,
