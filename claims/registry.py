@@ -29,7 +29,7 @@ from ..harness.traits import BUILT_IN_TRAITS, TRAITS_ATTRIBUTE, USER_TRAITS, Sys
 from ..histories.errors import NoClaims, UsageError, no_such
 from ..usercode.ownership import display_path
 from .cap.classes import cap_claims
-from .claim import DEFAULT_VARIANTS, Claim, Derived, Trials
+from .claim import DEFAULT_VARIANTS, Claim, Derived, Trials, ids_matching
 from .services.finding import default_service, service_origins
 
 GROUP: Final = "upheld.systems"
@@ -204,6 +204,20 @@ class Registry:
                 raise NoClaims(f"{display_path(name)} has no claims; define CLAIMS, or {suite_hint(name)}")
             chosen |= {claim.id: claim for claim in claims}
         return tuple((chosen or self.claims).values())
+
+    def expand_short_name(self, name: str, system: str) -> str:
+        """Return the id of the claim about `system` that `name` abbreviates, or else `name` itself.
+
+        Raises:
+            UsageError: The name matches several claims about the system.
+        """
+        if self.knows(name):
+            return name
+        claims = self.claims_of(self.system(system).name)
+        matches = ids_matching(name, (claim.id for claim in claims))
+        if len(matches) > 1:
+            raise UsageError(f"the claim {name!r} is ambiguous; pass one of {', '.join(matches)}")
+        return matches[0] if matches else name
 
     def knows(self, name: str) -> bool:
         """Return whether `name` is a registered claim, system, chapter or module."""

@@ -79,7 +79,10 @@ def run(
     workload: Annotated[str | None, Option(help="Workload to use. Default: each claim's own.")] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
     claim: Annotated[
-        list[str] | None, Option(autocompletion=name_completer("claims"), help="Check only this claim. Repeatable.")
+        list[str] | None,
+        Option(
+            autocompletion=name_completer("claims"), help="Check only this claim: an id or its last part. Repeatable."
+        ),
     ] = None,
     results: Annotated[
         Path | None,
@@ -125,8 +128,9 @@ def run(
         raise UsageError("--require-share requires --keep-going")
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
-    claims: Sequence[Claim] = registry.select(claim) if claim else ()
-    not_run = [] if claim else _claims_without_runs(system, variant, registry)
+    named = [registry.expand_short_name(name, system) for name in claim or ()]
+    claims: Sequence[Claim] = registry.select(named) if named else ()
+    not_run = [] if named else _claims_without_runs(system, variant, registry)
     with output.progress(f"running {system}") as line:
         history_folder = open_histories(histories)
         settings = options.to_options(
@@ -147,9 +151,9 @@ def run(
         )
         if names_suite(system):
             claims = claims or [each for each in registry.select() if each.id not in not_run]
-            require_features(claims, claim or ())
+            require_features(claims, named)
         result = verification.run_system(system, registry, settings, claims)
-    report_not_applicable(result, claim or ())
+    report_not_applicable(result, named)
     output.show(
         lambda: render_distinct_run(result, has_details=options.details, stops_at_failure=not shared.keep_going)
     )

@@ -181,6 +181,8 @@ def test_run_takes_an_implementation_with_its_suite(upheld):
             "run single.py@raft --nodes 1 --claim raft.durable --claim raft.snapshots",
             "raft.snapshots is not applicable",
         ),
+        ("run single.py@raft --nodes 1 --claim snapshots", "raft.snapshots is not applicable"),
+        ("run single.py@raft --claim *", "'*' is ambiguous; pass one of raft."),
         ("list systems nonsense", "no system or module 'nonsense'"),
         ("list models single.py", "takes no further arguments"),
     ],
