@@ -97,6 +97,12 @@ class RunControl:
             return None
         return control.remaining_s
 
+    @staticmethod
+    def notify_current(message: str) -> None:
+        """Pass a message to `notify` of the current test, if there is one."""
+        if control := _CURRENT.get():
+            control.notify(message)
+
     @property
     def reason(self) -> str:
         """Why the test stopped early, as the reason of an undecided verdict, or ""."""
