@@ -70,8 +70,25 @@ class CommitByQuorum(LogProperty):
     def _begin(self) -> None:
         super()._begin()
         self._configured_ns: dict[str, int] = {}
+        self._suspect: tuple[Note, Anomaly] | None = None
 
     def examine(self, note: Note, change: LogChange) -> Anomaly | None:
+        """Check a commit. With sparse notes it counts once its step is over, because the step may yet note new members."""
+        if self._suspect is not None and (note.node, note.time) != (self._suspect[0].node, self._suspect[0].time):
+            return self.conclude()
+        if note.kind == "configured":
+            self._suspect = None
+        anomaly = self._check_commit(note, change)
+        if anomaly is not None and self.sparse:
+            self._suspect = self._suspect or (note, anomaly)
+            return None
+        return anomaly
+
+    def conclude(self) -> Anomaly | None:
+        """Return the violation of the last step, if any."""
+        return None if self._suspect is None else self._suspect[1]
+
+    def _check_commit(self, note: Note, change: LogChange) -> Anomaly | None:
         if note.kind == "configured":
             self._configured_ns[note.node] = note.time
         elif note.kind == "restart":
