@@ -21,7 +21,7 @@ from .impl.conformance.log.reports import SavedLog
 from .impl.conformance.partitioning import Locate, Partitioner
 from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose, ProposerClient
 from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
-from .impl.conformance.raft import Join, Leave, RaftNotes
+from .impl.conformance.raft import Join, Leave, RaftNotes, TransferLeadership
 from .impl.conformance.sharding import MoveShard, ShardClient, ShardGet, ShardNotes, ShardPut
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
 from .impl.conformance.transactions import CommitNotes, Transact, TransactClient
@@ -78,5 +78,6 @@ __all__ = [
     "TextAdapter",
     "Transact",
     "TransactClient",
+    "TransferLeadership",
     "Version",
 ]

@@ -44,12 +44,18 @@ NON_CLIENTS: Final = frozenset({"nemesis", PHASES, RETRIES})
 OPERATOR: Final = "operator"
 MEMBERSHIP: Final = frozenset({"join", "leave"})
 """The membership changes requested by the operator of a simulated cluster. They are not client operations."""
-RESERVED: Final = NON_CLIENTS | {OPERATOR}
+BALANCER: Final = "balancer"
+TRANSFER: Final = "leadership-transfer"
+"""The process that asks a simulated cluster to change its leader, and that action. It is no client operation either."""
+GIVEN_UP: Final = "given up"
+"""The error of the last attempt at a transfer that the balancer no longer wants."""
+RESERVED: Final = NON_CLIENTS | {OPERATOR, BALANCER}
 
 
 def may_be_client(process: Process, action: str) -> bool:
     """Return whether `process` can be a client, given that it performs `action`."""
-    return process not in NON_CLIENTS and not (process == OPERATOR and action in MEMBERSHIP)
+    is_administration = (process == OPERATOR and action in MEMBERSHIP) or (process == BALANCER and action == TRANSFER)
+    return process not in NON_CLIENTS and not is_administration
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):

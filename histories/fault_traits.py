@@ -52,6 +52,7 @@ TRAITS: Final[Mapping[str, FaultTraits]] = {
     "delivery-after-restart": FaultTraits(messages="delivered", node="running", is_passive=True),
     "join": FaultTraits(messages="delivered", node="running"),
     "leave": FaultTraits(messages="delivered", node="may-crash"),
+    "leadership-transfer": FaultTraits(messages="delivered", node="running"),
     "wipe": FaultTraits(messages="delivered", node="may-crash"),
     "rollback": FaultTraits(messages="delivered", node="may-crash"),
     "torn": FaultTraits(messages="delivered", node="running"),

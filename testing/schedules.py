@@ -20,7 +20,9 @@ from ..harness.faults import FAULTS, kinds_of
 from ..harness.faults.generator import Bounds, FaultGenerator
 from ..harness.plan import Fault, Plan
 from ..harness.randomness import SeededRng
+from ..harness.shrinking.edits import with_faults
 from ..harness.swarm import PlanRequest
+from ..histories.event import TRANSFER
 from ..impl.node import MS, SECOND
 
 __all__ = ["fault_schedules", "plans"]
@@ -40,8 +42,8 @@ def fault_schedules(
         clients: The number of clients.
         heal_ns: The time at which all faults end.
     """
-    # Few systems have services, so that kind must be named.
-    kinds = tuple(kind for kind in kinds_of(faults) if kind != "service-partition" or kind in faults)
+    # Few systems have services or transfer their leadership, so those kinds must be named.
+    kinds = tuple(kind for kind in kinds_of(faults) if kind not in {"service-partition", TRANSFER} or kind in faults)
     generator = FaultGenerator(
         _HypothesisRng(draw),
         kinds,
@@ -89,7 +91,8 @@ def plans(
         style=None,
     )
     plan = measure_and_draw(request)
-    return replace(plan, operations=draw(_subsequences(plan.operations)), faults=draw(_subsequences(plan.faults)))
+    plan = replace(plan, operations=draw(_subsequences(plan.operations)))
+    return with_faults(plan, draw(_subsequences(plan.faults)))
 
 
 def _kind_lists(kinds: Sequence[str]) -> st.SearchStrategy[list[str]]:

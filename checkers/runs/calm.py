@@ -24,7 +24,7 @@ from typing import ClassVar, Final
 
 from msgspec.structs import replace
 
-from ...histories.event import Kind, Operation
+from ...histories.event import BALANCER, OPERATOR, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.trace import LIFECYCLE, Note
 from ..verdict import Undecided, Verdict, conclude
@@ -76,7 +76,7 @@ class Settles(BoundedLiveness):
         if any(all(time.end_ns < FOREVER for time in timeline.down[str(node)]) for node in timeline.removed):
             return conclude(vacuous="a leaving node still runs, and may disrupt the others", checker=self.name)
         changes_ns = [note.time for note in evidence.trace.of_kind(*LIFECYCLE)]
-        changes_ns += [event.time or 0 for event in evidence.history.of("operator")]
+        changes_ns += [event.time or 0 for event in evidence.history.of(OPERATOR, BALANCER)]
         calm = self.deadline(evidence, max([timeline.heal_ns or 0, *changes_ns]))
         final_ns = timeline.begin_ns("final")
         if final_ns is None or final_ns < calm.since_ns:

@@ -168,17 +168,20 @@ class Timeline:
 
         A membership change that was not acknowledged may or may not be in force, so the worse case counts. A node that
         was asked to leave runs until that is acknowledged, and must serve the configurations that still contain it.
+        One whose request is still queued behind others is an ordinary member.
         """
         if not self.removed:
             return True
         leaving = {node for node in self.removed - self.permanently_crashed if not self.is_dead(str(node))}
+        requests = list(self.evidence.history.of("operator"))
+        queued = leaving - {event.value for event in requests if event.action == "leave"}
         members: set[object] = set(self.evidence.trace.nodes)
-        for event in self.evidence.history.of("operator"):
-            if event.action == "join" and (event.kind is Kind.OK or event.value in self.removed):
+        for event in requests:
+            if event.action == "join" and (event.kind is Kind.OK or event.value in self.removed - queued):
                 members.add(event.value)
             elif event.action == "leave" and event.kind is Kind.OK:
                 members.discard(event.value)
-        return 2 * len(members - self.removed) > len(members - leaving)
+        return 2 * len(members - (self.removed - queued)) > len(members - (leaving - queued))
 
     def partitions(self, nodes: Collection[str], *, naming: str = "") -> Iterator[Partition]:
         """Yield the intervals in which links between these nodes are cut. An unhealed partition outlasts the history.

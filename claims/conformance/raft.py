@@ -10,6 +10,7 @@ from typing import Any, Final
 from ...harness.faults import FAULTS
 from ...harness.system import Budget, System, Workload
 from ...histories.errors import UsageError
+from ...histories.event import MEMBERSHIP, TRANSFER
 from ...impl.conformance.raft import MembershipClient, RaftNotes
 from ...impl.conformance.store import KeyValueClient
 from ...impl.consensus.client import StoreClient
@@ -31,6 +32,7 @@ FEATURES: Final = {
     "exactly-once": "the nodes detect duplicate requests, so the client retries writes",
     "snapshots": "the nodes compact their logs after `snapshot_every` entries, and send snapshots",
     "membership": "the nodes execute `Join` and `Leave`",
+    TRANSFER: "the nodes execute `TransferLeadership`",
     "partial-partitions": "the nodes make progress during a partial partition, as with PreVote and CheckQuorum",
     "pre-vote": "a node starts each term only after a majority has granted pre-votes for it",
 }
@@ -45,8 +47,11 @@ NEEDED_FAULTS: Final = {
     "raft.reelection": "crash",
     "raft.available_in_partial_partition": "partition",
     "raft.pre_vote": "partition",
+    "raft.leadership_transfer": TRANSFER,
 }
 """The kind of fault without which a claim is never at risk."""
+
+SIZES: Final = (3, 4, 5)
 
 RUNS: Final = 150
 MEMBERSHIP_RUNS: Final = 100
@@ -60,7 +65,13 @@ def retries_writes(implementation: Implementation) -> bool:
 
 
 def log_system(
-    name: str, implementation: Implementation, workloads: Mapping[str, Workload], *, budget: Budget, runs: int
+    name: str,
+    implementation: Implementation,
+    workloads: Mapping[str, Workload],
+    *,
+    budget: Budget,
+    runs: int,
+    sizes: tuple[int, ...] = SIZES,
 ) -> System:
     """Return the system of a store on a replicated log. Writes are repeated only if it detects duplicates."""
     detects_duplicates = "exactly-once" in implementation.features
@@ -71,7 +82,7 @@ def log_system(
         workloads=workloads,
         settings=SETTINGS,
         budget=budget,
-        sizes=(3, 4, 5),
+        sizes=sizes,
         runs=runs,
         duplicates_requests=detects_duplicates,
     )
@@ -80,6 +91,7 @@ def log_system(
 def _claims(name: str, implementation: Implementation, budget: Budget) -> Iterator[SuiteClaim]:
     features = implementation.features
     kinds = budget.faults if "membership" in features else budget.faults - MEMBERSHIP_CHANGES
+    kinds = kinds if TRANSFER in features else kinds - {TRANSFER}
     faults = ",".join(kind for kind in FAULTS if kind in kinds) or "calm"
     safeguards = {setting: True for setting in SAFEGUARDS if setting in implementation.ranges}
     has_own_operator = implementation.operator not in {MembershipClient, RaftOperator}
@@ -122,9 +134,10 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
 def _build_store(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
     features = implementation.features
     _check_timeouts({**SETTINGS, **implementation.settings})
-    changes = {"join", "leave"} if "membership" in features else set()
-    budget = implementation.budget or Budget(faults=TOLERATED_FAULTS | changes, permanent_crashes=True)
-    if changes and implementation.operator is None:
+    changes = MEMBERSHIP if "membership" in features else frozenset[str]()
+    requests = changes | ({TRANSFER} if TRANSFER in features else set())
+    budget = implementation.budget or Budget(faults=TOLERATED_FAULTS | requests, permanent_crashes=True)
+    if requests and implementation.operator is None:
         implementation = replace(implementation, operator=MembershipClient)
     if "snapshots" in features and "snapshot_every" not in implementation.settings:
         ranges = {"snapshot_every": lambda rng: rng.choice((1, 2, 3, 5, 10, 20)), **implementation.ranges}
@@ -133,7 +146,11 @@ def _build_store(name: str, implementation: Implementation) -> tuple[System, Seq
         "key-value": RaftWorkload(actions=actions_of(implementation), budget=budget),
         "partial-partitions": PartialPartitions(),
     }
-    system = log_system(name, implementation, workloads, budget=budget, runs=MEMBERSHIP_RUNS if changes else RUNS)
+    runs, sizes = (MEMBERSHIP_RUNS, (1, *SIZES)) if changes else (RUNS, SIZES)
+    system = log_system(name, implementation, workloads, budget=budget, runs=runs, sizes=sizes)
+    if TRANSFER in features:
+        variants = {label: replace(each, operator_actions=requests) for label, each in system.variants.items()}
+        system = replace(system, variants=variants)
     return system, tuple(_claims(name, implementation, system.budget))
 
 

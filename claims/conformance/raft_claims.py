@@ -22,7 +22,7 @@ from ...checkers.consensus.durability import CommittedOnMajority, Durable
 from ...checkers.consensus.elections import AcknowledgedByLeader, ElectionSafety, TermMonotone, VotesOnce
 from ...checkers.consensus.liveness import CatchesUp, Decides, Reelection, behind_at_heal
 from ...checkers.consensus.logs import LeaderAppendOnly, LeaderCompleteness, LogMatching
-from ...checkers.consensus.membership import ChangesComplete
+from ...checkers.consensus.membership import ChangesComplete, TransfersComplete
 from ...checkers.consensus.pre_votes import CampaignsAfterPreVote
 from ...checkers.consensus.under_faults import ServesInPartitions
 from ...checkers.consensus.votes import ElectedByMajority, RemembersVotes
@@ -31,6 +31,7 @@ from ...checkers.runs.progress import Progress
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import RunChecker, Shared, Undecided, Upheld, Verdict, all_of, is_vacuous, on_history
 from ...harness.campaigns.notes import FOLLOWER_COMMITS
+from ...histories.event import TRANSFER
 from ...histories.evidence import Evidence
 from ...histories.trace import Trace
 from ...specs.objects.kv import KeyValue
@@ -60,6 +61,7 @@ NEEDED_FEATURES: Final = {
     "raft.snapshots": "snapshots",
     "raft.membership": "membership",
     "raft.membership_quorums": "membership",
+    "raft.leadership_transfer": TRANSFER,
     "raft.available_in_partial_partition": "partial-partitions",
     "raft.pre_vote": "pre-vote",
 }
@@ -77,6 +79,12 @@ MEMBERSHIP: Final = Feature(
     uses=risks.acknowledged_changes,
     reason="no membership change succeeded",
     remedy="reply to `Join` and `Leave` once the change is committed, and allow the faults join and leave",
+)
+TRANSFERS: Final = Feature(
+    name=TRANSFER,
+    uses=risks.completed_transfers,
+    reason="no transfer of leadership succeeded",
+    remedy="hand over at `TransferLeadership`, and reply `Result` to it as the new leader",
 )
 
 LINEARIZABLE: Final = on_history(Linearizable(KeyValue()))
@@ -245,9 +253,9 @@ def raft_claims(
     )
     # A black-box claim may use only the rules that hold whichever other notes are missing.
     checked = (rules["election_safety"], rules["state_machine_safety"]) if sparse else tuple(rules.values())
-    changes = (
-        () if has_own_operator else (ChangesComplete(bound=risks.change_bound_ns, period=risks.longest_election_ns),)
-    )
+    patience: dict[str, Any] = {"bound": risks.change_bound_ns, "period": risks.longest_election_ns}
+    changes = () if has_own_operator else (ChangesComplete(**patience),)
+    transfers = () if has_own_operator else (TransfersComplete(**patience),)
     if sparse:  # a leader may need a write to learn what is committed, and a follower may need another
         catches_up = only_if(risks.has_early_write, CatchesUp(**timing), "no write succeeded soon after the heal")
     else:
@@ -276,6 +284,16 @@ def raft_claims(
         by=trials(_safe_and_live((*checked, linearizable), available, *changes)),
         antecedent=risks.acknowledged_changes if sparse else risks.changes_under_faults,
         features=(MEMBERSHIP,),
+        is_composite=True,
+    )
+    yield SuiteClaim(
+        id="raft.leadership_transfer",
+        statement="The store is safe and recovers although its leadership is transferred, and a transfer to a healthy "
+        "member completes.",
+        source=f"{THESIS}, 3.10; not stated in the guide",
+        by=trials(_safe_and_live((*checked, linearizable), available, *transfers)),
+        antecedent=risks.requested_transfers,
+        features=(TRANSFERS,),
         is_composite=True,
     )
 

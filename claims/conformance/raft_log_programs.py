@@ -54,6 +54,9 @@ class ProgramCore(LogCore):
     def on_change(self, node: NodeId, joins: bool, out: LogOutbox, /) -> None:  # noqa: FBT001  # part of the interface
         self._node.on_event({"event": "change", "node": node, "joins": joins}, out)
 
+    def on_transfer(self, node: NodeId, out: LogOutbox, /) -> None:
+        self._node.on_event({"event": "transfer", "node": node}, out)
+
     def on_snapshot(self, index: int, data: str, out: LogOutbox, /) -> None:
         self._node.on_event({"event": "snapshot", "index": index, "data": data}, out)
 

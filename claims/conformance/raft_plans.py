@@ -19,7 +19,10 @@ The suite `raft` thus divides its runs as follows, apart from rounds and the sty
 - 1/8 are reelections: one node loses and regains the leadership without a restart, and gets its old messages again. Some
   runs have a log of 140 writes, and make 140 more while that node is paused with conflicting entries.
 
-Successions, scenarios and handovers need the faults `crash`, `pause` and `partition`. Reelections need `partition` and
+The walks of `raft_lifetimes` replace further plans with random faults: 1/8 of the runs with `membership`, and 1/16 to 1/8
+with `leadership-transfer`. With `membership`, a cluster of fewer than three nodes always gets one.
+
+Successions, scenarios, walks and handovers need the faults `crash`, `pause` and `partition`. Reelections need `partition` and
 `duplication`.
 
 See docs/reference/plans.md.
@@ -47,6 +50,7 @@ from ...harness.swarm import ROUNDS
 from ...harness.system import Budget, Stage
 from ...harness.timing import plan_delays, scale_latencies, scale_schedule
 from ...harness.workloads import GetsAndPuts
+from ...histories.event import MEMBERSHIP, TRANSFER
 from ...histories.evidence import Evidence
 from ...impl.node import MS, Rng
 from ..parameters import setting
@@ -55,6 +59,7 @@ from .raft_risks import SAFEGUARDS
 from .raft_scenarios import SCENARIO_FAULTS, Scenario, draw_roles, write_scenarios
 from .raft_script import Script
 from .raft_successions import write_succession
+lazy from .raft_lifetimes import write_lifetime
 lazy from .raft_membership import write_membership_scenario
 lazy from .raft_reelections import write_reelections
 lazy from .raft_repairs import SNAPSHOT_EVERY_MAX, write_last_repair, write_repairs
@@ -73,6 +78,9 @@ PARTITION_WAIT_TIMEOUTS: Final = 22
 
 PARTITION_CLIENT_TIMEOUTS: Final = 10
 """How long those writes may wait, in election timeouts."""
+
+LINGERING_TIMEOUTS: Final = 6
+"""How long a removed leader keeps running, in election timeouts. The others can elect a leader and write meanwhile."""
 
 FINAL_READS_MAX: Final = 8
 """The number of keys that each live node is asked for in the final phase."""
@@ -116,6 +124,7 @@ class RaftWorkload:
         """Return the plan at the time scale of its settings, with scenarios or random faults."""
         rng, timeout_ns = SeededRng(stream(plan.seed, "raft")), plan.settings["election_max_ns"]
         plan = self._with_fault_phase(replace(plan, settings={"retry_ns": timeout_ns, **plan.settings}), kinds, rng)
+        plan = _with_lingering_leaders(plan)
         plan = plan if self.budget.permanent_crashes else replace(plan, forsaken=())
         return _with_final_phase(plan, ("put", "get") if self.is_reference else self.actions, rng)
 
@@ -127,6 +136,9 @@ class RaftWorkload:
         turn = plan.seed % 8 if can_script else None
         if plan.style == ROUNDS or (self._replays_after_restarts(plan, kinds) and not (may_change and turn == 4)):
             return self._rescale(plan, rng)
+        if may_restart_all and SCENARIO_FAULTS.issubset(kinds) and (changes := _choose_lifetime(plan, kinds)):
+            write = partial(write_lifetime, kinds=changes, turn=plan.seed // 8)
+            return _with_scenarios(replace(plan, forsaken=()), kinds, rng, write)
         is_reelection = plan.seed % 16 == 8 or (plan.seed % 16 == 6 and not self.is_reference)
         if is_reelection and "partition" in kinds and plan.nodes >= 3:
             allowed = [kind for kind in kinds if may_crash_all or kind not in {"crash", "pause"}]
@@ -149,6 +161,8 @@ class RaftWorkload:
                 plan = _with_restart(plan, rng)
             if "join" in kinds and rng.happens(3, 4):
                 plan = _with_membership_change(plan, rng, may_leave=may_change and may_crash_all)
+            if TRANSFER in kinds and rng.happens(3, 4):
+                plan = _with_transfers(plan, rng)
         if "loss" in kinds:
             plan = _with_loss_during_changes(plan, rng)
         if "partition" in kinds and rng.happens(1, 2):
@@ -292,6 +306,31 @@ def _with_membership_change(plan: Plan, rng: SeededRng, *, may_leave: bool) -> P
     return replace(plan, faults=(*plan.faults, replace(change, at_ns=at_ns, undo_after_ns=0)))
 
 
+def _choose_lifetime(plan: Plan, kinds: Sequence[str]) -> set[str]:
+    """Return the kinds of change in the plan's walk, or nothing if it has no walk."""
+    may_change = MEMBERSHIP.issubset(kinds)
+    if may_change and (plan.nodes < 3 or plan.seed % 8 == 5):
+        return {*MEMBERSHIP, TRANSFER}.intersection(kinds)
+    has_turn = plan.seed % 16 == 3 or (plan.seed % 16 == 5 and not may_change)
+    return {TRANSFER}.intersection(kinds) if has_turn and plan.nodes >= 3 else set()
+
+
+def _with_lingering_leaders(plan: Plan) -> Plan:
+    """Let every node that leaves keep running for a while if it was the leader."""
+    amount_ns = LINGERING_TIMEOUTS * plan.settings["election_max_ns"]
+    faults = (replace(each, amount_ns=amount_ns) if each.fault == "leave" else each for each in plan.faults)
+    return replace(plan, faults=tuple(faults))
+
+
+def _with_transfers(plan: Plan, rng: SeededRng) -> Plan:
+    """Ask once for each of a few transfers, among the random faults."""
+    times_ns = [rng.below(plan.phases.heal_ns) for _ in range(rng.between(1, 3))]
+    transfers = (
+        Fault(fault=TRANSFER, nodes=(rng.choice(plan.node_ids),), at_ns=at, undo_after_ns=0) for at in times_ns
+    )
+    return replace(plan, faults=(*plan.faults, *transfers))
+
+
 def _with_loss_during_changes(plan: Plan, rng: SeededRng) -> Plan:
     """Lose a few messages from the first membership change on, so that nodes learn of a change at different times."""
     times_ns = [fault.at_ns for fault in plan.faults if needs_operator(fault) and fault.at_ns is not None]
@@ -312,6 +351,7 @@ def _with_final_phase(plan: Plan, actions: Sequence[str], rng: SeededRng) -> Pla
     """Add a recovery phase in which each live node gets a write, and a final phase in which it gets its own client."""
     removed = {node for fault in plan.faults if needs_operator(fault) for node in fault.nodes}
     live = [node for node in plan.node_ids if node not in removed and node not in plan.forsaken]
+    live = live or [fault.joins for fault in plan.faults if fault.joins and fault.joins not in removed]
     timeout_ns, heal_ns = plan.settings["election_max_ns"], plan.phases.heal_ns
     final_ns = heal_ns + int(plan.settings.get("recovery_ns") or RECOVERY_TIMEOUTS * timeout_ns)
     operations = list(plan.operations)

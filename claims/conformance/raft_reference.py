@@ -16,7 +16,16 @@ REFERENCE: Final = Implementation(
     Raft,
     client=StoreClient,
     operator=RaftOperator,
-    features=("cas", "delete", "exactly-once", "snapshots", "membership", "partial-partitions", "pre-vote"),
+    features=(
+        "cas",
+        "delete",
+        "exactly-once",
+        "snapshots",
+        "membership",
+        "leadership-transfer",
+        "partial-partitions",
+        "pre-vote",
+    ),
     settings={**LOG_SETTINGS, "batch_max": 64, "window": 8, "pre_vote": True, "check_quorum": True},
     ranges={
         "election_max_ns": lambda rng: rng.choice((70, 85, 100)) * MS,  # a narrow range causes repeated split votes

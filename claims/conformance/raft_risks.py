@@ -7,8 +7,8 @@ from itertools import pairwise
 from typing import Any, Final
 
 from ...checkers.runs.timeline import Timeline
-from ...harness.simulator.cluster import RETRY_DELAY_NS
-from ...histories.event import Kind, Operation
+from ...harness.simulator.operators import RETRY_DELAY_NS
+from ...histories.event import BALANCER, GIVEN_UP, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.trace import Note
 from ...histories.values import identity
@@ -87,6 +87,28 @@ def loaded_snapshots(evidence: Evidence) -> int | None:
 def acknowledged_changes(evidence: Evidence) -> int:
     """Count the membership changes that the cluster acknowledged."""
     return sum(event.kind == "ok" for event in evidence.history.of("operator"))
+
+
+def completed_transfers(evidence: Evidence) -> int:
+    """Count the confirmed transfers of leadership. If the notes show elections, the target must have won one meanwhile."""
+    elections = evidence.trace.of_kind("leads")
+    count = 0
+    since_ns = None  # the first attempt at the current transfer
+    for event in evidence.history.of(BALANCER):
+        at_ns = event.time or 0
+        since_ns = at_ns if since_ns is None else since_ns
+        if event.kind is Kind.OK:
+            count += not elections or any(
+                note.node == event.value and since_ns <= note.time <= at_ns for note in elections
+            )
+        if event.kind is Kind.OK or event.error == GIVEN_UP:
+            since_ns = None
+    return count
+
+
+def requested_transfers(evidence: Evidence) -> int:
+    """Count the attempts at a transfer of leadership."""
+    return sum(event.kind == "invoke" for event in evidence.history.of(BALANCER))
 
 
 def _with_leader(evidence: Evidence) -> Iterator[tuple[Note, str]]:

@@ -24,7 +24,7 @@ from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
 from ...harness.system import Budget, Experiment, System
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
-from ...histories.event import Kind
+from ...histories.event import TRANSFER, Kind
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...impl.node import Invocation
@@ -78,6 +78,8 @@ def build_for_service(
     _reject(implementation, "client", "operator", "services", "mutants", "masks", why="they are for simulated nodes")
     if "membership" in implementation.features:
         raise UsageError('the nodes of a service are fixed; remove "membership" from `features`')
+    if TRANSFER in implementation.features:
+        raise UsageError(f'a service has no operator; remove "{TRANSFER}" from `features`')
     implementation = _with_defaults(suite, implementation, service)
     if implementation.budget is None:
         implementation = replace(implementation, budget=_budget(service, suite.build(name, implementation)[0].budget))

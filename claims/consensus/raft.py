@@ -14,6 +14,7 @@ from ...checkers.traces.refines import Refines
 from ...harness.faults import FAULTS, disks, kinds_of
 from ...harness.system import Budget, Experiment, System, Variant
 from ...harness.workloads import GetsAndPuts
+from ...histories.event import MEMBERSHIP, TRANSFER
 from ...impl.consensus.client import StoreClient
 from ...impl.consensus.raft.as_written import CallingClient, DistributedKVStore
 from ...impl.node import MS, SECOND, Invocation
@@ -65,6 +66,7 @@ SYSTEM: Final = System(
             settings=SETTINGS,
             ranges=REFERENCE.ranges,
             operator=REFERENCE.operator,
+            operator_actions=MEMBERSHIP | {TRANSFER},
         ),
         "as-written": Variant(
             nodes=DistributedKVStore,
@@ -172,13 +174,21 @@ CLAIMS: Final = (
     _of_reference("raft.available_in_partial_partition", "leader-never-steps-down"),
     _of_reference("raft.pre_vote", "reuses-pre-votes"),
     _of_reference(
-        "raft.membership", "membership-without-commit", "removed-leader-never-campaigns", "waits-for-slow-joiner"
+        "raft.membership",
+        "membership-without-commit",
+        "removed-leader-never-campaigns",
+        "waits-for-slow-joiner",
+        "last-voter-never-wins",
+        "removed-leader-reads-alone",
+    ),
+    _of_reference(
+        "raft.leadership_transfer", "never-abandons-transfer", "ignores-timeout-now", "keeps-lease-in-transfer"
     ),
     _of_reference("raft.snapshots", "snapshot-drops-sessions"),
     _of_reference("raft.exactly_once"),
     _of_reference("raft.remembers_votes"),
     _of_reference("raft.votes_once"),
-    _of_reference("raft.elected_by_majority"),
+    _of_reference("raft.elected_by_majority", "successor-skips-election"),
     _of_reference("raft.commits_in_own_term"),
     _of_reference("raft.leader_commit_grows"),
     _of_reference("raft.committed_on_majority"),

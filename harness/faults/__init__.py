@@ -12,7 +12,7 @@ from typing import Final
 from ...histories.errors import UsageError, no_such
 from ...histories.fault_traits import traits_of
 from ..fault_names import split_faults
-from . import after_restart, clocks, disks, links, membership, nodes, partitions, service_partitions, steps
+from . import after_restart, clocks, disks, leadership, links, membership, nodes, partitions, service_partitions, steps
 from .kind import FaultKind
 
 __all__ = ["ALL_FAULTS", "FAULTS", "PROFILES", "FaultKind", "drawn_kinds", "kinds_of", "without_passive"]
@@ -26,6 +26,7 @@ FAULTS: Final[Mapping[str, FaultKind]] = {
         *nodes.KINDS,
         *after_restart.KINDS,
         *membership.KINDS,
+        *leadership.KINDS,
         *disks.KINDS,
         *clocks.KINDS,
     )

@@ -19,6 +19,12 @@ def needs_amount(fault: Fault) -> str:
     return "" if fault.amount_ns else "needs an `amount_ns` above 0"
 
 
+def needs_one_node(fault: Fault) -> str:
+    """Return an error message unless the fault names one node or targets that of its trigger, and "" otherwise."""
+    targets_trigger_node = fault.on is not None and not fault.nodes
+    return "" if len(fault.nodes) == 1 or targets_trigger_node else "must name exactly one node"
+
+
 def needs_rate(fault: Fault) -> str:
     """Return an error message if the fault's `rate` is not a probability, and "" otherwise."""
     return "" if 0 <= fault.rate <= 1 else "needs a `rate` between 0 and 1"

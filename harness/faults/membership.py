@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from ...impl.node import MS
 from ..plan import Fault
 from .generator import FaultGenerator
-from .kind import FaultKind, needs_amount
+from .kind import FaultKind, needs_amount, needs_one_node
 
 
 def needs_operator(fault: Fault) -> bool:
@@ -29,13 +29,8 @@ def _check_join(fault: Fault) -> str:
     return "" if fault.joins else "needs the name of the new node in `joins`"
 
 
-def _check_one_node(fault: Fault) -> str:
-    targets_trigger_node = fault.on is not None and not fault.nodes
-    return "" if len(fault.nodes) == 1 or targets_trigger_node else "must name exactly one node"
-
-
 def _check_rollback(fault: Fault) -> str:
-    return _check_one_node(fault) or needs_amount(fault)
+    return needs_one_node(fault) or needs_amount(fault)
 
 
 # --- generation
@@ -85,11 +80,12 @@ KINDS: Final = (
     ),
     FaultKind(
         name="leave",
-        does="a simulated administrator asks the cluster to remove the node, which stops permanently once that succeeds",
+        does="a simulated administrator asks the cluster to remove the node, which stops permanently once that succeeds, "
+        "or `amount_ns` later if it was the leader",
         inverse="",
-        reads=("nodes",),
+        reads=("nodes", "amount_ns"),
         draw=_draw_leave,
-        problem=_check_one_node,
+        problem=needs_one_node,
         draws_max=2,
         weight=2,
     ),
@@ -100,7 +96,7 @@ KINDS: Final = (
         inverse="if there is no replacement, the same node restarts with an empty disk",
         reads=("nodes", "joins"),
         draw=lambda generator: _draw_lost_disk(generator, "wipe", 0),
-        problem=_check_one_node,
+        problem=needs_one_node,
         weight=2,
     ),
     FaultKind(

@@ -119,7 +119,8 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
 
     name = "maelstrom"
     faults = frozenset(FAULTS).difference(
-        ("rollback", "delivery-after-restart", "service-partition"), (kind.name for kind in disks.KINDS)
+        ("rollback", "leadership-transfer", "delivery-after-restart", "service-partition"),
+        (kind.name for kind in disks.KINDS),
     )
 
     trace: Literal["notes", "full"] = "notes"

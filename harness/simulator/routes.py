@@ -16,8 +16,8 @@ from ...impl.node import Message
 from ..plan import Delivery
 from ..randomness import QUANTILES
 
-CLIENT_ADDRESS: Final = re.compile(r"(c\d+|front|operator)(\.[1-9]\d*)?")
-"""The address of an incarnation of a client, the shared client object (`front`) or the operator."""
+CLIENT_ADDRESS: Final = re.compile(r"(c\d+|front|operator(?::transfers)?)(\.[1-9]\d*)?")
+"""The address of an incarnation of a client, the shared client object (`front`), the operator or the balancer."""
 
 DELAY_BITS: Final = QUANTILES - 1
 """The mask for the low random bits of a message, which select the quantile of its delay."""

@@ -1,16 +1,16 @@
-"""The node side of the Raft suite: its notes, and the protocol for membership changes."""
+"""The node side of the Raft suite: its notes, and the protocol for membership changes and transfers."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Protocol
+from typing import Final, Protocol
 
 import msgspec
 
-from ..node import Context, Invocation, NodeId, Request, Value
-from .store import KeyValueClient
+from ..node import ClientOutbox, Context, Invocation, Message, NodeId, Request, Value
+from .store import KeyValueClient, Redirect, Result
 
-__all__ = ["Join", "Leave", "MembershipClient", "RaftNotes"]
+__all__ = ["Join", "Leave", "MembershipClient", "RaftNotes", "TransferLeadership"]
 
 
 class NoteSink(Protocol):
@@ -128,12 +128,30 @@ class Leave(Request, frozen=True):
     node: NodeId
 
 
+class TransferLeadership(Request, frozen=True):
+    """A request to make `node` the leader. It is repeated until `node` itself, as the leader, replies with `Result`."""
+
+    node: NodeId
+
+
+REQUESTS: Final = {"join": Join, "leave": Leave, "leadership-transfer": TransferLeadership}
+
+
 class MembershipClient(KeyValueClient):
-    """The operator that sends `Join` and `Leave`. It repeats a request until it gets a reply."""
+    """The operator that sends `Join`, `Leave` and `TransferLeadership`. It repeats a request until it gets a reply."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context, retries_writes=True)
+        self._successor: NodeId | None = None
 
     def request(self, msg_id: int, invocation: Invocation) -> Request:
-        """Return the message for a membership change."""
-        return (Join if invocation.action == "join" else Leave)(msg_id, str(invocation.argument))
+        """Return the message for a membership change or a transfer."""
+        request = REQUESTS[invocation.action](msg_id, str(invocation.argument))
+        self._successor = request.node if isinstance(request, TransferLeadership) else None
+        return request
+
+    def on_message(self, sender: NodeId, message: Message, out: ClientOutbox, /) -> None:
+        """Keep asking if a node other than the successor confirms a transfer. It may only have begun."""
+        if isinstance(message, Result) and self._successor not in {None, sender}:
+            message = Redirect(message.in_reply_to, None)
+        super().on_message(sender, message, out)

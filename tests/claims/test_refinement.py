@@ -35,12 +35,14 @@ IDLE = {
     *("never-times-out", "no-retransmission", "never-installs-snapshots", "no-catch-up", "never-promotes", "no-retry"),
     *("pre-vote-ignores-higher-term", "leader-never-steps-down", "stops-posting", "queues-retries"),
     *("reuses-pre-votes", "removed-leader-never-campaigns", "waits-for-slow-joiner"),
+    *("last-voter-never-wins", "never-abandons-transfer", "ignores-timeout-now"),
 }
 """They leave steps out, which a specification allows."""
 
 READING = {
     *("reads-local-state", "reads-cache", "leader-reads-without-quorum", "old-reply-confirms-read"),
     *("reads-ask-primary", "ignores-bound", "first-replica-only", "sorts-by-time"),
+    *("removed-leader-reads-alone", "keeps-lease-in-transfer"),
 }
 """No read is in a trace."""
 

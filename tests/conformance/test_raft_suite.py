@@ -16,7 +16,20 @@ from upheld.claims.claim import Trials
 from upheld.claims.conformance.raft import build
 from upheld.claims.conformance.raft_reference import REFERENCE
 from upheld.claims.conformance.suite import SuiteClaim
-from upheld.conformance import MS, Cas, Delete, Get, Implementation, Join, Leave, Put, RaftNotes, Redirect, Result
+from upheld.conformance import (
+    MS,
+    Cas,
+    Delete,
+    Get,
+    Implementation,
+    Join,
+    Leave,
+    Put,
+    RaftNotes,
+    Redirect,
+    Result,
+    TransferLeadership,
+)
 from upheld.harness.campaigns.judging import EXTENSIONS_MAX
 from upheld.harness.shrinking.edits import extend_for
 from upheld.harness.simulator.run import run_plan
@@ -62,6 +75,8 @@ class TranslatedRaft(Raft):
                 message = Write(message.msg_id, "cas", message.key, (message.expected, message.value))
             case Join() | Leave():
                 message = Change(message.msg_id, type(message).__name__.lower(), message.node)
+            case TransferLeadership():
+                message = Change(message.msg_id, "leadership-transfer", message.node)
         super().on_message(sender, message, TranslatingOutbox(out))
 
     def on_timer(self, name: str, out: Any) -> None:
@@ -214,11 +229,11 @@ def test_every_planted_bug_is_found_without_notes() -> None:
         (paper_raft.NOT_EXACTLY_ONCE, [], "exactly_once", 20),
         (REFERENCE, ["never-installs-snapshots"], "snapshots", 52),
         (REFERENCE, ["applies-twice"], "apply_in_order", 0),
-        (REFERENCE, ["installs-old-snapshots"], "apply_in_order", 35),
+        (REFERENCE, ["installs-old-snapshots"], "apply_in_order", 8),
         (REFERENCE, ["leader-truncates"], "leader_append_only", 0),
         (REFERENCE, ["match-index-goes-back", "recounts-commitment"], "leader_commit_grows", 1),
         (REFERENCE, ["snapshot-drops-membership"], "membership", 12),
-        (REFERENCE, ["membership-without-commit", "without-check-quorum"], "membership", 28),
+        (REFERENCE, ["membership-without-commit", "without-check-quorum"], "membership", 52),
         (REFERENCE, ["removed-leader-counts-itself"], "membership_quorums", 20),
         (REFERENCE, ["removed-leader-never-campaigns"], "membership", 28),
         (REFERENCE, ["waits-for-slow-joiner"], "membership", 36),

@@ -48,6 +48,7 @@ EXAMPLES = {
     "leave": Fault(fault="leave", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n2",)),
     "wipe": Fault(fault="wipe", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n1",)),
     "rollback": Fault(fault="rollback", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n1",), amount_ns=30 * MS),
+    "leadership-transfer": Fault(fault="leadership-transfer", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n2",)),
     "torn": Fault(fault="torn", at_ns=0, undo_after_ns=300 * MS, nodes=("n1",)),
     "fsync-error": Fault(fault="fsync-error", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n1",), rate=0.5),
     "disk-full": Fault(fault="disk-full", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n1",)),

@@ -191,6 +191,8 @@ class Member(Counter):
 
     def on_message(self, sender: str, message: Message, out: Outbox) -> None:
         match message:
+            case Change(action="leadership-transfer"):
+                out.send(sender, Changed(in_reply_to=message.msg_id))
             case Change():
                 others = tuple(name for name in self.members if name != message.node)
                 self.go_by((*others, message.node) if message.action == "join" else others, out)
@@ -225,4 +227,4 @@ class Clerk:
     def on_timer(self, name: str, out: ClientOutbox) -> None: ...
 
 
-CLUB = system_of(Member, operator=Clerk)
+CLUB = system_of(Member, operator=Clerk, operator_actions=frozenset({"join", "leave", "leadership-transfer"}))

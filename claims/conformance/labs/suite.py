@@ -29,7 +29,7 @@ from .timeouts import measure_timeouts
 Built: TypeAlias = tuple[System, Sequence[SuiteClaim]]
 
 CRASHES: Final = frozenset({"crash", "crash-loop", "disk-slow"})
-OUTSIDE_THE_LAB: Final = frozenset({"membership", "partial-partitions", "pre-vote"})
+OUTSIDE_THE_LAB: Final = frozenset({"membership", "leadership-transfer", "partial-partitions", "pre-vote"})
 
 NO_LOG: Final = "Start accepts no command yet (part B)"
 NO_PERSISTENCE: Final = "the solution saves nothing yet (part C), so no node was restarted"

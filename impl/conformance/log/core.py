@@ -55,6 +55,10 @@ class LogCore:
         """Propose to add or remove a member, or drop the request. Its entry has the command None."""
         raise NotImplementedError("the feature `membership` needs on_change(node, joins, out)")
 
+    def on_transfer(self, node: NodeId, out: LogOutbox, /) -> None:
+        """Begin to hand the leadership over to another node, or drop the request. It is repeated during a transfer."""
+        raise NotImplementedError("the feature `leadership-transfer` needs on_transfer(node, out)")
+
     def on_snapshot(self, index: int, data: str, out: LogOutbox, /) -> None:
         """Replace the entries up to `index` with a snapshot that holds `data`."""
         raise NotImplementedError("the feature `snapshots` needs on_snapshot(index, data, out)")

@@ -10,8 +10,8 @@ from msgspec import UNSET
 from msgspec.structs import asdict
 
 from ...node import Context, Message, NodeId, Outbox, Request
-from ..raft import Join, Leave
-from ..store import Cas, Delete, Get, Put, Redirect
+from ..raft import Join, Leave, TransferLeadership
+from ..store import Cas, Delete, Get, Put, Redirect, Result
 from .core import LogCore
 from .outbox import LogOutbox
 from .replica import Replica
@@ -80,6 +80,8 @@ class LogNode:
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
         if isinstance(message, REQUESTS):
             self._serve(sender, message, out)
+        elif isinstance(message, TransferLeadership):
+            self._transfer(sender, message, out)
         else:
             self._step(out, self.core.on_message, sender, message)
 
@@ -121,6 +123,19 @@ class LogNode:
             self._step(out, self.core.on_change, request.node, joins)
         else:
             self._step(out, self.core.on_propose, self._replica.service.begin_proposal(command))
+
+    def _transfer(self, client: NodeId, request: TransferLeadership, out: Outbox) -> None:
+        """Confirm a transfer to this leader, or begin one to another node. The client then asks again."""
+        leader = self._replica.observer.leader
+        if leader is UNSET:
+            raise self._usage_error("the feature `leadership-transfer` needs `leader` in the first report")
+        if leader != self._context.id:
+            out.send(client, Redirect(request.msg_id, leader))
+        elif request.node == leader:
+            out.send(client, Result(request.msg_id))
+        else:
+            self._step(out, self.core.on_transfer, request.node)
+            out.send(client, Redirect(request.msg_id, None))
 
     def _step(self, out: Outbox, handler: Callable[..., None], *arguments: Any) -> None:
         """Call a handler of the core, and then give it the snapshots that are due."""

@@ -151,12 +151,16 @@ class Voter(Stable):
         """Send the request to the peers that have not replied, while this node is a candidate (§5.2, §5.5)."""
         if self.role not in {PRE_CANDIDATE, CANDIDATE}:
             return
-        request_type = RequestVote if self.role == CANDIDATE else RequestPreVote
+        request_type = self.vote_request_type() if self.role == CANDIDATE else RequestPreVote
         request = request_type(self.campaign_term, self.log.last_index, self.log.last_term)
         for peer in self.others:
             if peer not in self.replied:
                 out.send(peer, request)
         out.set_timer("votes", self.heartbeat_ns)
+
+    def vote_request_type(self) -> type[RequestVote]:
+        """Return the message with which this candidate asks for votes."""
+        return RequestVote
 
     @property
     def campaign_term(self) -> int:

@@ -74,6 +74,16 @@ class RequestVote(Message, frozen=True):
     last_log_term: int
 
 
+class RequestSuccessorVote(RequestVote, frozen=True):
+    """The same from a candidate that has got `TimeoutNow`. A live leader is no reason to ignore it (thesis, 4.2.3)."""
+
+
+class TimeoutNow(Message, frozen=True):
+    """A leader's request that its successor start an election (thesis, 3.10)."""
+
+    term: int
+
+
 class Vote(Message, frozen=True):
     """The reply to `RequestVote`."""
 
@@ -116,7 +126,7 @@ class InstallSnapshot(Message, frozen=True):
 
 
 class Change(Request, frozen=True):
-    """An operator's request to add (`join`) or remove (`leave`) a member (thesis, 4.1)."""
+    """An operator's request to add (`join`) or remove (`leave`) a member, or for a `leadership-transfer`."""
 
     action: str
     node: NodeId

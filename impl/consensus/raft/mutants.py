@@ -19,7 +19,18 @@ from ..service import as_command
 from .election import CANDIDATE, LEADER
 from .log import RaftEntries
 from .membership import ROUNDS_MAX, CatchUp
-from .messages import Appended, AppendEntries, Ballot, Entry, PreVote, RequestPreVote, RequestVote, Snapshot, Vote
+from .messages import (
+    Appended,
+    AppendEntries,
+    Ballot,
+    Entry,
+    PreVote,
+    RequestPreVote,
+    RequestVote,
+    Snapshot,
+    TimeoutNow,
+    Vote,
+)
 from .progress import FollowerProgress, PendingRead
 from .reference import Raft
 from .replication import Replicator
@@ -404,6 +415,61 @@ class WaitsForSlowJoiner(Raft):
     def end_round(self, catch_up: CatchUp, out: Outbox) -> None:
         if catch_up.rounds + 1 < ROUNDS_MAX:
             super().end_round(catch_up, out)
+
+
+class LastVoterNeverWins(Raft):
+    """Violates §5.2 of the Raft paper: votes are counted only when one arrives, so the only voter is never elected."""
+
+    def count_votes(self, out: Outbox) -> None:
+        if len(self.votes) > 1 or not self.is_member:
+            super().count_votes(out)
+
+
+class RemovedLeaderReadsAlone(Raft):
+    """Violates §6.4 of Ongaro's thesis: with one voter, reads need no confirmation, even if it is another node."""
+
+    def confirmed_round(self) -> int:
+        return self.round if len(self.members) == 1 else super().confirmed_round()
+
+
+# --- leadership transfer
+
+
+class NeverAbandonsTransfer(Raft):
+    """Violates §3.10 of Ongaro's thesis: a leader refuses writes for as long as its successor does not take over."""
+
+    def abandon_transfer(self, out: Outbox) -> None:
+        pass
+
+
+class IgnoresTimeoutNow(Raft):
+    """Violates §3.10 of Ongaro's thesis: a successor waits for its own election timeout, which heartbeats reset."""
+
+    def on_timeout_now(self, sender: NodeId, message: TimeoutNow, out: Outbox) -> None:
+        pass
+
+
+class KeepsLeaseInTransfer(Raft):
+    """Violates §6.4.1 of Ongaro's thesis: a leader that hands over still relies on its lease, which a successor ignores."""
+
+    def confirmed_round(self) -> int:
+        has_lease = self.are_majority(
+            {self.id, *(peer for peer, each in self.progress.items() if self._is_fresh(each))}
+        )
+        return self.round if self.successor and has_lease else super().confirmed_round()
+
+    def _is_fresh(self, progress: FollowerProgress) -> bool:
+        return (progress.missed_heartbeats + 1) * self.heartbeat_ns < self.timeout_ns
+
+
+class SuccessorSkipsElection(Raft):
+    """Violates §3.10 of Ongaro's thesis: a successor leads the next term without having its votes."""
+
+    def count_votes(self, out: Outbox) -> None:
+        if self.term == self.invited_term:
+            self.become_leader(out)
+        else:
+            super().count_votes(out)
 
 
 MASKS = (WithoutNoOp, WithoutPreVote, WithoutCheckQuorum, RecountsCommitment)

@@ -1,4 +1,4 @@
-"""The client that changes the membership of a Raft cluster (Ongaro's thesis, chapter 4)."""
+"""The client that changes the members and the leader of a Raft cluster (Ongaro's thesis, chapter 4 and 3.10)."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from .messages import Change
 class RaftOperator(RetryingClient):
     """Actions: join, leave (argument: a node). They complete `ok` once the change is committed, or if it already was.
 
+    The action leadership-transfer completes `ok` once its node leads.
     The client retries while another change is in progress. An impossible change completes `fail`.
     """
 

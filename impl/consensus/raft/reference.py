@@ -1,7 +1,7 @@
 """The reference key-value store on Raft (Raft paper, §8; Ongaro's thesis, chapter 6).
 
 The node is built from a chain of subclasses, one per module: durable state (`stable`), leader election (`election`),
-log replication (`replication`), log compaction (`snapshots`) and membership changes (`membership`).
+log replication (`replication`), log compaction (`snapshots`), membership changes (`membership`) and leadership transfer (`transfer`).
 """
 
 from __future__ import annotations
@@ -10,12 +10,12 @@ from ...node import Context, NodeId, Outbox, Value
 from ..messages import Answer, Open, Opened, Read, StoreImage, Write
 from ..service import Service, as_command
 from .election import LEADER
-from .membership import Reconfigurer
 from .messages import Entry
 from .progress import PendingRead
+from .transfer import Transferrer
 
 
-class Raft(Service, Reconfigurer):
+class Raft(Service, Transferrer):
     """A node of the replicated store. Only the leader serves clients; the others redirect them.
 
     Settings: `sessions_max` (the number of client sessions).
@@ -48,7 +48,7 @@ class Raft(Service, Reconfigurer):
         """Append a command if this node is the leader. The reply is sent once it is applied (§5.3)."""
         if not self.validate(sender, message, out):
             return
-        if self.role != LEADER:
+        if self.role != LEADER or self.successor is not None:  # a successor must be able to catch up (thesis, 3.10)
             self.refuse(sender, message.msg_id, out)
             return
         entry = Entry(self.term, as_command(sender, message))

@@ -107,7 +107,7 @@ def test_membership_changes_after_the_heal(events: list[Event], expected: str) -
         pytest.param(("n1",), ("n1",), "refuted", id="the leaving node is down"),
         pytest.param(("n1",), ("n2",), "vacuous", id="no quorum in the new configuration"),
         pytest.param(("n1",), ("n1", "n2"), "vacuous", id="no quorum in the old configuration"),
-        pytest.param(NODES, (), "vacuous", id="no node would remain"),
+        pytest.param(NODES, (), "refuted", id="the other removals are still queued"),
     ],
 )
 def test_a_pending_removal_needs_both_quorums(leaving: Sequence[str], crashed: Sequence[str], expected: str) -> None:
@@ -115,6 +115,14 @@ def test_a_pending_removal_needs_both_quorums(leaving: Sequence[str], crashed: S
     events = [Event(process="operator", kind=kind, action="leave", value="n1", time=time) for kind, time in steps]
     events += [fault("leave", *leaving), *(fault("forsake", node) for node in crashed), phase("heal", 10)]
     assert word(ChangesComplete(bound=20)(evidence(events))) == expected
+
+
+def test_the_removal_of_the_last_node_need_not_complete() -> None:
+    events = [fault("leave", *NODES)]
+    for node, outcome in zip(NODES, (Kind.OK, Kind.OK, Kind.INFO), strict=True):
+        request = Event(process="operator", kind=Kind.INVOKE, action="leave", value=node, time=0)
+        events += [request, replace(request, kind=outcome, time=0 if outcome is Kind.OK else 31)]
+    assert word(ChangesComplete(bound=20)(evidence([*events, phase("heal", 10)]))) == "vacuous"
 
 
 @pytest.mark.parametrize("name", ["raft.membership", "raft.snapshots"])
