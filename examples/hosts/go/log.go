@@ -23,6 +23,7 @@ type Duties struct {
 //	OnTimer(name string)                  if it sets timers
 //	OnRead(context []byte)                with Duties.Reads
 //	OnChange(node string, joins bool)     with the feature membership
+//	OnTransfer(node string)               with the feature leadership-transfer
 //	OnSnapshot(index uint64, data []byte) with the feature snapshots
 type Log interface {
 	OnMessage(from string, message Message)
@@ -51,6 +52,8 @@ func ServeLog(description Description, duties Duties, start func(*Env) Log) {
 			log.(interface{ OnRead([]byte) }).OnRead([]byte(e.Context))
 		case "change":
 			log.(interface{ OnChange(string, bool) }).OnChange(e.Node, e.Joins)
+		case "transfer":
+			log.(interface{ OnTransfer(string) }).OnTransfer(e.Node)
 		case "snapshot":
 			log.(interface{ OnSnapshot(uint64, []byte) }).OnSnapshot(e.Index, []byte(e.Data))
 		default:

@@ -40,9 +40,9 @@ pub trait Node {
 ///
 /// The description is an object with any of `features`, `settings`, `ranges`, `sizes`, `ordered_links` and `budget`.
 pub fn serve_nodes<N: Node>(description: Value) {
-    serve_cluster(description, N::start, N::state, |node, env, input| match input {
-        Input::Message { from, message } => node.on_message(env, &from, message),
-        Input::Timer(name) => node.on_timer(env, &name),
+    serve_cluster(description, N::start, N::state, |node, env, event| match event.event.as_str() {
+        "message" => node.on_message(env, &event.from, event.message),
+        "timer" => node.on_timer(env, &event.name),
         _ => panic!("a description with `log` needs serve_log"),
     });
 }
@@ -54,6 +54,11 @@ pub trait Log {
 
     /// Handles an input, and calls [`Env::report`] if the state has changed.
     fn step(&mut self, env: &mut Env, input: Input);
+
+    /// With the feature `leadership-transfer`: begins to hand the leadership over to a node, or drops the request.
+    fn transfer(&mut self, _env: &mut Env, _node: &str) {
+        panic!("the description lists leadership-transfer, but the log does not implement transfer");
+    }
 }
 
 /// An event for a [`Log`]. It may drop a proposal, a read or a change, because clients retry.
@@ -81,14 +86,29 @@ pub fn serve_log<L: Log>(mut description: Value) {
     if description["log"].is_null() {
         description["log"] = json!({});
     }
-    serve_cluster(description, L::start, |_| Value::Null, L::step);
+    serve_cluster(description, L::start, |_| Value::Null, step_log::<L>);
+}
+
+fn step_log<L: Log>(log: &mut L, env: &mut Env, event: Event) {
+    let input = match event.event.as_str() {
+        "message" => Input::Message { from: event.from, message: event.message },
+        "timer" => Input::Timer(event.name),
+        "tick" => Input::Tick,
+        "propose" => Input::Propose(event.command),
+        "read" => Input::Read(event.context),
+        "change" => Input::Change { node: event.node, joins: event.joins },
+        "snapshot" => Input::Snapshot { index: event.index, data: event.data },
+        "transfer" => return log.transfer(env, &event.node),
+        unknown => panic!("unknown event {unknown}"),
+    };
+    log.step(env, input);
 }
 
 fn serve_cluster<N>(
     description: Value,
     start: fn(&mut Env) -> N,
     state: fn(&N) -> Value,
-    step: fn(&mut N, &mut Env, Input),
+    step: fn(&mut N, &mut Env, Event),
 ) {
     serve(description, |nodes: &mut BTreeMap<u64, (N, Env)>, event| {
         let handle = event.handle;
@@ -102,17 +122,7 @@ fn serve_cluster<N>(
             return state(node);
         }
         (env.monotonic, env.wall_ns) = (Duration::from_nanos(event.monotonic_ns), event.wall_ns);
-        let input = match event.event.as_str() {
-            "message" => Input::Message { from: event.from, message: event.message },
-            "timer" => Input::Timer(event.name),
-            "tick" => Input::Tick,
-            "propose" => Input::Propose(event.command),
-            "read" => Input::Read(event.context),
-            "change" => Input::Change { node: event.node, joins: event.joins },
-            "snapshot" => Input::Snapshot { index: event.index, data: event.data },
-            unknown => panic!("unknown event {unknown}"),
-        };
-        step(node, env, input);
+        step(node, env, event);
         env.take_effects()
     });
 }
