@@ -1,12 +1,15 @@
 // etcd's Raft library on the log interface, with its own disk writes, ReadIndex, snapshots, pre-vote and membership changes:
 //
 //	upheld conform raft --bin examples/libraries/etcd
+//
+// Release 3.7.0 is refuted: without StepDownOnRemoval, a leader that has removed itself can serve a stale read.
 package main
 
 import (
 	"io"
 	"log"
 	"math"
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -20,9 +23,15 @@ func main() {
 	const tick = 50 * time.Millisecond // The library draws each election timeout from ElectionTick to twice as many.
 	raft.SetLogger(&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)})
 	upheld.ServeLog(upheld.Description{
-		Features: []string{"snapshots", "membership", "pre-vote", "partial-partitions"},
+		Features: []string{"snapshots", "membership", "leadership-transfer", "pre-vote", "partial-partitions"},
 		Settings: map[string]any{"tick_ns": tick, "heartbeat_ns": tick, "election_min_ns": 3 * tick, "election_max_ns": 6 * tick},
-		Ranges:   map[string][]any{"pre_vote": {true, false}, "check_quorum": {true, false}, "message_bytes": {1, 4096}},
+		// The flags are off by default. ReadOnlyLeaseBased is left out, because it is unsafe if a node pauses.
+		Ranges: map[string][]any{
+			"pre_vote":             {true, false},
+			"check_quorum":         {true, false},
+			"step_down_on_removal": {true, false},
+			"message_bytes":        {1, 4096},
+		},
 	}, upheld.Duties{Persists: true, Reads: true}, start)
 }
 
@@ -33,6 +42,8 @@ type node struct {
 	storage *raft.MemoryStorage
 	members *pb.ConfState
 	applied uint64
+
+	ticksSinceRemoval int // Counts only while the node is the leader.
 }
 
 func start(env *upheld.Env) upheld.Log {
@@ -49,23 +60,43 @@ func start(env *upheld.Env) upheld.Log {
 	upheld.Check(n.storage.Append(entries)) // It skips those that the snapshot covers.
 
 	config := &raft.Config{
-		ID:                upheld.Number(env.ID),
-		Storage:           n.storage,
-		Applied:           n.applied,
-		ElectionTick:      3,
-		HeartbeatTick:     1,
-		MaxInflightMsgs:   16,
-		StepDownOnRemoval: true,
+		ID:              upheld.Number(env.ID),
+		Storage:         n.storage,
+		Applied:         n.applied,
+		ElectionTick:    3,
+		HeartbeatTick:   1,
+		MaxInflightMsgs: 16,
 	}
 	env.Setting("pre_vote", &config.PreVote)
 	env.Setting("check_quorum", &config.CheckQuorum)
+	env.Setting("step_down_on_removal", &config.StepDownOnRemoval)
 	env.Setting("message_bytes", &config.MaxSizePerMsg)
 	n.raw = upheld.Must(raft.NewRawNode(config))
 	n.report(true)
 	return n
 }
 
-func (n *node) OnTick() { n.raw.Tick() }
+func (n *node) OnTick() {
+	n.raw.Tick()
+	n.retireIfRemoved()
+}
+
+// retireIfRemoved ends the leadership of a removed node after a delay.
+//
+// Without StepDownOnRemoval, such a leader drops all proposals while its heartbeats prevent an election. etcd's server
+// exits ten heartbeats after its removal. Here only upheld can stop a node, so it is shown a later term instead.
+func (n *node) retireIfRemoved() {
+	status := n.raw.Status()
+	if status.Lead != status.ID || slices.Contains(n.members.Voters, status.ID) {
+		return
+	}
+	n.ticksSinceRemoval++
+	if n.ticksSinceRemoval >= 10 {
+		laterTerm := status.GetTerm() + 1
+		response := &pb.Message{Type: new(pb.MsgAppResp), From: new(n.members.Voters[0]), Term: new(laterTerm)}
+		upheld.Check(n.raw.Step(response))
+	}
+}
 
 func (n *node) OnPropose(command []byte) { _ = n.raw.Propose(command) } // If it is dropped, the client retries.
 
@@ -84,6 +115,8 @@ func (n *node) OnChange(member string, joins bool) {
 	}
 	_ = n.raw.ProposeConfChange(&pb.ConfChange{Type: new(kind), NodeId: new(upheld.Number(member))})
 }
+
+func (n *node) OnTransfer(target string) { n.raw.TransferLeader(upheld.Number(target)) }
 
 func (n *node) OnSnapshot(index uint64, data []byte) {
 	n.env.Store("snapshot", upheld.Must(n.storage.CreateSnapshot(index, n.members, data)))

@@ -11,16 +11,10 @@ import re
 import sys
 from pathlib import Path
 
-from library_runs import copy_example, run
+from library_runs import copy_example, edit, run
 
 CURRENT = "v3.7.0"
 MODULE = "go.etcd.io/raft/v3"
-
-STEP_DOWN = """
-    if status := n.raw.Status(); status.Lead == status.ID && !slices.Contains(n.members.Voters, status.ID) {
-        n.raw.Step(pb.Message{Type: pb.MsgAppResp, From: n.members.Voters[0], Term: status.Term + 1})
-    }
-"""
 
 PRIVATE_RANDOM = """package main
 
@@ -68,10 +62,8 @@ REWRITES: dict[tuple[int, int], list[tuple[str, str]]] = {
         (r"}, pb.HardState\{", r"\g<0>Term: 1, Commit: 1"),
     ],
     (3, 6): [
-        # A leader that removes itself stays the leader until it sees a later term.
-        (r"\t+StepDownOnRemoval: true,\n", ""),
-        (r"n\.raw\.Advance\(ready\)", r"\g<0>" + STEP_DOWN),
-        (r'\t"log"\n', r'\g<0>\t"slices"\n'),
+        # There is no StepDownOnRemoval.
+        (r".*&config\.StepDownOnRemoval.*\n", ""),
     ],
     (3, 4): [
         ("Voters", "Nodes"),
@@ -114,9 +106,20 @@ def copy_adapter(folder: Path, release: str = CURRENT) -> Path:
     return adapter
 
 
+def fix_reads_with_one_voter(adapter: Path) -> None:
+    """Give the adapter a copy of the current release, with the conditions that etcd-io/raft#535 and #536 add.
+
+    A leader may then confirm a read alone only if it is the one voter, and has committed an entry in its term.
+    """
+    run(adapter, "go", "mod", "vendor")
+    condition = "r.trk.IsSingleton() && r.trk.Progress[r.id] != nil && r.committedEntryInCurrentTerm()"
+    edit(adapter / "vendor" / MODULE / "raft.go", "r.trk.IsSingleton()", condition)
+
+
 def build(adapter: Path) -> str:
     """Download the library, compile the adapter, and return the command."""
-    run(adapter, "go", "build", "-mod=mod", "-buildvcs=false", "-o", "node")
+    source = "vendor" if (adapter / "vendor").exists() else "mod"
+    run(adapter, "go", "build", f"-mod={source}", "-buildvcs=false", "-o", "node")
     return str(adapter / "node")
 
 
