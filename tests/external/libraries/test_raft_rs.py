@@ -1,4 +1,4 @@
-"""The Rust host runs its skeletons and raft-rs. The Raft suite finds a bug of that library, and a mistake in its use."""
+"""The Rust host runs its skeletons and raft-rs. The Raft suite finds two bugs of raft-rs, and a mistake in its use."""
 
 from __future__ import annotations
 
@@ -70,9 +70,24 @@ def test_the_library_serves_a_stale_read_if_followers_forward(tmp_path: Path, ad
     assert result.refuted == ["linearizable"]
 
 
-def test_the_stale_read_needs_neither_upheld_nor_the_adapter(adapter: Path, build: Build) -> None:
-    shutil.copy(Path(__file__).with_name("raft_rs_stale_read.rs"), adapter / "src/main.rs")
-    assert run(adapter, *shlex.split(build(adapter, "raft-rs-adapter"))) == "read index 1, committed 3\n"
+def test_a_removed_leader_serves_a_stale_read(tmp_path: Path, adapter: Path, build: Build) -> None:
+    edit(adapter / "src/main.rs", "self.raw.raft.become_follower(self.raw.raft.term, INVALID_ID);", "")
+    result = conform(tmp_path, "raft", build(adapter, "raft-rs-adapter"), "--claim", "linearizable", "-x")
+    assert result.refuted == ["linearizable"]
+
+
+@pytest.mark.parametrize(
+    ("program", "output"),
+    [
+        pytest.param("raft_rs_stale_read.rs", "read index 1, committed 3\n", id="forwarded read"),
+        pytest.param("raft_rs_removed_leader.rs", "read index 2, committed 4\n", id="removed leader"),
+    ],
+)
+def test_the_stale_read_needs_neither_upheld_nor_the_adapter(
+    adapter: Path, build: Build, program: str, output: str
+) -> None:
+    shutil.copy(Path(__file__).with_name(program), adapter / "src/main.rs")
+    assert run(adapter, *shlex.split(build(adapter, "raft-rs-adapter"))) == output
 
 
 def test_a_missing_sync_is_found_and_replays_exactly(tmp_path: Path, adapter: Path, build: Build) -> None:

@@ -17,9 +17,16 @@ use upheld::{address, number, Env, Input, Log};
 fn main() {
     upheld::serve_log::<Node>(json!({
         "log": {"persists": true, "reads": true},
-        "features": ["snapshots", "membership", "pre-vote", "partial-partitions"],
+        "features": ["snapshots", "membership", "leadership-transfer", "pre-vote", "partial-partitions"],
         "settings": {"tick_ns": 50_000_000, "election_min_ns": 150_000_000, "election_max_ns": 300_000_000},
-        "ranges": {"pre_vote": [true, false], "check_quorum": [true, false], "message_bytes": [1, 4096]},
+        // The defaults are false and 0. ReadOnlyOption::LeaseBased is left out, because it is unsafe if a node pauses.
+        "ranges": {
+            "pre_vote": [true, false],
+            "check_quorum": [true, false],
+            "skip_bcast_commit": [true, false],
+            "batch_append": [true, false],
+            "message_bytes": [0, 4096],
+        },
     }));
 }
 
@@ -46,6 +53,8 @@ impl Log for Node {
             max_size_per_msg: env.setting("message_bytes").unwrap(),
             pre_vote: env.setting("pre_vote").unwrap(),
             check_quorum: env.setting("check_quorum").unwrap(),
+            skip_bcast_commit: env.setting("skip_bcast_commit").unwrap(),
+            batch_append: env.setting("batch_append").unwrap(),
             ..Config::new(number(&env.id))
         };
         let mut raw = RawNode::new(&config, storage, &slog::Logger::root(slog::Discard, slog::o!())).unwrap();
@@ -88,6 +97,11 @@ impl Log for Node {
         }
         self.handle_ready(env);
     }
+
+    fn transfer(&mut self, env: &mut Env, node: &str) {
+        self.raw.transfer_leader(number(node));
+        self.handle_ready(env);
+    }
 }
 
 impl Node {
@@ -116,6 +130,7 @@ impl Node {
                 self.send(env, message);
             }
             // The library leaves it to the application to stop a leader that has removed itself.
+            // That must not wait: if one voter remains, such a leader confirms reads without asking it.
             if self.raw.raft.state == StateRole::Leader && !self.raw.raft.promotable() {
                 self.raw.raft.become_follower(self.raw.raft.term, INVALID_ID);
             }
