@@ -14,11 +14,12 @@ import (
 	"upheld/sim"
 )
 
-// disk is a raft.StableStore, LogStore and SnapshotStore. It reports what it has saved.
+// disk is a raft.StableStore, CommitTrackingLogStore and SnapshotStore. It reports what it has saved.
 // It needs no lock, because the simulator does not switch goroutines at plain memory accesses or at effects.
 type disk struct {
 	values    map[string]string
 	log       map[uint64]raft.Log
+	commit    uint64 // Only with RestoreCommittedLogs.
 	newest    snapshot
 	snapshots map[string]snapshot // All those of this start, by ID, because the library also opens outdated ones.
 }
@@ -31,6 +32,7 @@ type snapshot struct {
 func openDisk() *disk {
 	d := &disk{values: map[string]string{"CurrentTerm": "1"}, log: map[uint64]raft.Log{}}
 	sim.Load("values", &d.values)
+	sim.Load("commit", &d.commit)
 	sim.Load("snapshot", &d.newest)
 	d.snapshots = map[string]snapshot{d.newest.Meta.ID: d.newest}
 	for _, key := range sim.Keys() {
@@ -45,6 +47,7 @@ func openDisk() *disk {
 	restored := d.describeLog(0)
 	restored["term"], _ = d.GetUint64([]byte("CurrentTerm"))
 	restored["vote"] = nil
+	restored["leader"] = nil
 	if d.values["LastVoteTerm"] == d.values["CurrentTerm"] {
 		restored["vote"] = d.values["LastVoteCand"]
 	}
@@ -145,18 +148,25 @@ func (d *disk) GetLog(index uint64, target *raft.Log) error {
 func (d *disk) StoreLog(entry *raft.Log) error { return d.StoreLogs([]*raft.Log{entry}) }
 
 func (d *disk) StoreLogs(entries []*raft.Log) error {
-	if node.State() == raft.Leader {
-		reportLeadership(entries[0].Term)
-	}
 	waitForDisk()
 	for _, entry := range entries {
 		d.log[entry.Index] = *entry
 		sim.Store(logKey(entry.Index), entry)
 	}
+	if d.commit > 0 {
+		sim.Store("commit", d.commit) // It comes last, so that a crash cannot keep it without the entries.
+	}
 	sim.Sync()
 	sim.Emit("report", d.describeLog(entries[0].Index))
 	return nil
 }
+
+func (d *disk) StageCommitIndex(index uint64) error {
+	d.commit = index
+	return nil
+}
+
+func (d *disk) GetCommitIndex() (uint64, error) { return d.commit, nil }
 
 func (d *disk) DeleteRange(first, last uint64) error {
 	waitForDisk()

@@ -2,7 +2,8 @@
 //
 // The library runs unchanged, with its own goroutines and timers. It gets a transport, stores and a state machine.
 // With its default of 10,240 trailing entries, no run is long enough for a leader to send a snapshot. With
-// --bin "examples/libraries/hashicorp-raft -trailing-logs 1" leaders do, and release 1.7.3 is refuted.
+// --bin "examples/libraries/hashicorp-raft -trailing-logs 1" leaders do, and release 1.8.0 is refuted.
+// It is also refuted with -restore-committed-logs.
 package main
 
 import (
@@ -20,8 +21,9 @@ var node *raft.Raft
 func main() {
 	config := raft.DefaultConfig()
 	flag.Uint64Var(&config.TrailingLogs, "trailing-logs", config.TrailingLogs, "the entries that stay after a snapshot")
+	flag.BoolVar(&config.RestoreCommittedLogs, "restore-committed-logs", false, "apply committed entries at a start")
 	flag.Parse()
-	var features []string
+	features := []string{"leadership-transfer"}
 	if config.TrailingLogs < raft.DefaultConfig().TrailingLogs {
 		features = append(features, "snapshots")
 	}
@@ -35,8 +37,16 @@ func main() {
 			"snapshot_every":  10,
 			"batch":           config.MaxAppendEntries,
 			"pre_votes":       true,
+			"buffers_applies": false,
+			"lease_percent":   50,
 		},
-		"ranges": map[string][]any{"batch": {2, 64}, "pre_votes": {false, true}, "snapshot_every": {1, 3, 10}},
+		"ranges": map[string][]any{
+			"batch":           {2, 64},
+			"buffers_applies": {false, true},
+			"lease_percent":   {50, 100}, // Of the heartbeat timeout. The library refuses a longer lease.
+			"pre_votes":       {false, true},
+			"snapshot_every":  {1, 3, 10},
+		},
 	})
 	configure(config)
 
@@ -46,6 +56,7 @@ func main() {
 	if node, err = raft.NewRaft(config, service, disk, disk, disk, network); err != nil {
 		panic(err)
 	}
+	node.RegisterObserver(raft.NewObserver(nil, false, reportLeader))
 	sim.BeforeSend, sim.OnIdle = reportCommit, reportCommit
 
 	received := map[int64]bool{} // The library expects TCP, which does not duplicate a call.
@@ -59,6 +70,8 @@ func main() {
 			}
 		case "propose":
 			go propose(event)
+		case "transfer":
+			transfer(event)
 		case "snapshot":
 			var contents capture
 			event.Decode(&contents)
@@ -68,14 +81,17 @@ func main() {
 }
 
 func configure(config *raft.Config) {
-	var timeout time.Duration
+	var timeout, leasePercent time.Duration
 	var preVotes bool
 	sim.Setting("election_min_ns", &timeout)
 	sim.Setting("pre_votes", &preVotes)
+	sim.Setting("lease_percent", &leasePercent)
+	sim.Setting("buffers_applies", &config.BatchApplyCh)
 	sim.Setting("batch", &config.MaxAppendEntries)
 	sim.Setting("snapshot_every", &config.SnapshotThreshold)
 	config.LocalID, config.LogLevel, config.PreVoteDisabled = raft.ServerID(sim.ID), "off", !preVotes
-	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = timeout, timeout, timeout
+	config.HeartbeatTimeout, config.ElectionTimeout = timeout, timeout
+	config.LeaderLeaseTimeout = timeout * leasePercent / 100
 	config.CommitTimeout, config.SnapshotInterval = timeout/2, timeout
 }
 
@@ -88,7 +104,14 @@ func propose(event sim.Event) {
 	}
 }
 
-var reportedCommit, reportedLeadership uint64
+// transfer does not wait for the result, because upheld repeats the request until the target reports itself as leader.
+func transfer(event sim.Event) {
+	var target struct{ Node string }
+	event.Decode(&target)
+	node.LeadershipTransferToServer(id(target.Node), address(target.Node))
+}
+
+var reportedCommit uint64
 
 func reportCommit() {
 	if index := node.CommitIndex(); index != reportedCommit {
@@ -97,11 +120,12 @@ func reportCommit() {
 	}
 }
 
-func reportLeadership(term uint64) {
-	if term > reportedLeadership {
-		reportedLeadership = term
-		sim.Note("leads", term)
+// reportLeader is the filter of an observer. Unlike the reader of a channel, it runs before the library goes on.
+func reportLeader(observation *raft.Observation) bool {
+	if change, ok := observation.Data.(raft.LeaderObservation); ok {
+		sim.Emit("report", map[string]any{"leader": change.LeaderID})
 	}
+	return false
 }
 
 // machine is a raft.FSM that passes everything on to upheld's key-value store.

@@ -65,7 +65,6 @@ func (t *transport) serve(call sim.Event) {
 }
 
 func (t *transport) AppendEntries(_ id, to address, in *raft.AppendEntriesRequest, out *raft.AppendEntriesResponse) error {
-	reportLeadership(in.Term)
 	return t.call(to, "AppendEntries", envelope{Value: in}, out)
 }
 
