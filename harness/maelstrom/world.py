@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
 from ...histories.errors import UsageError
-from ...histories.event import Kind
+from ...histories.event import TRANSFER, Kind
 from ...histories.history import History, HistoryBuilder
 from ...histories.masking import require_secrets
 from ...histories.truth import require_upheld
@@ -119,7 +119,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
 
     name = "maelstrom"
     faults = frozenset(FAULTS).difference(
-        ("rollback", "leadership-transfer", "delivery-after-restart", "service-partition"),
+        ("rollback", TRANSFER, "delivery-after-restart", "service-partition"),
         (kind.name for kind in disks.KINDS),
     )
 

@@ -16,6 +16,7 @@ from ....harness.programs.labs.build import has_code
 from ....harness.styles.calibration import CODE_MEASUREMENTS, measure_once
 from ....harness.system import Budget, System
 from ....histories.errors import UsageError
+from ....histories.event import TRANSFER
 from ....impl.node import MS, Rng
 from ..implementation import Implementation
 from ..raft import TOLERATED_FAULTS
@@ -29,7 +30,7 @@ from .timeouts import measure_timeouts
 Built: TypeAlias = tuple[System, Sequence[SuiteClaim]]
 
 CRASHES: Final = frozenset({"crash", "crash-loop", "disk-slow"})
-OUTSIDE_THE_LAB: Final = frozenset({"membership", "leadership-transfer", "partial-partitions", "pre-vote"})
+OUTSIDE_THE_LAB: Final = frozenset({"membership", TRANSFER, "partial-partitions", "pre-vote"})
 
 NO_LOG: Final = "Start accepts no command yet (part B)"
 NO_PERSISTENCE: Final = "the solution saves nothing yet (part C), so no node was restarted"
