@@ -19,8 +19,8 @@ from ..harness.campaigns.tactics import measure_and_draw
 from ..harness.faults import FAULTS, kinds_of
 from ..harness.faults.generator import Bounds, FaultGenerator
 from ..harness.plan import Fault, Plan
+from ..harness.plan_edits import with_faults
 from ..harness.randomness import SeededRng
-from ..harness.shrinking.edits import with_faults
 from ..harness.swarm import PlanRequest
 from ..histories.event import TRANSFER
 from ..impl.node import MS, SECOND

@@ -24,7 +24,7 @@ from upheld.claims.claim import Trials
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.replay import replay
 from upheld.harness.plan import Plan, read_plan
-from upheld.harness.shrinking.edits import without_kinds
+from upheld.harness.plan_edits import without_kinds
 from upheld.harness.simulator.run import run_plan
 from upheld.histories.files import read_history
 from upheld.histories.values import thaw

@@ -18,7 +18,7 @@ from ..claim import Trials
 from .stores.common import BOUND
 from .stores.timing import fit_to_timeouts, recovery_ns, settings_of
 from .suite import SuiteClaim
-lazy from ...harness.shrinking.edits import extend_until
+lazy from ...harness.plan_edits import extend_until
 lazy from .stores.workloads import with_jitter
 
 

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Undecided
 from ...harness.plan import Phases, Plan, PlannedOperation
+from ...harness.plan_edits import extend_for
 from ...harness.services.campaign.tactics import planner_of
-from ...harness.shrinking.edits import extend_for
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ..registry import Registry

@@ -16,7 +16,6 @@ from ..experiment import EXPERIMENT, experiment_plan
 from ..faults import without_passive
 from ..old_plans import FORMAT, write_generated_as
 from ..plan import CLOCK_SLOWDOWN, PREPARED_FOLDERS, Discovery, Fences, Plan, write_plan
-from ..shrinking.edits import with_faults
 from ..simulator.checks import check_generated
 from ..styles import style_of
 from ..swarm import PlanRequest, with_other_faults
@@ -83,7 +82,9 @@ class PlanSource:
             else:
                 plan = measure_and_draw(request)
                 if variation := self.varied.get(seed):
-                    plan = _vary(plan, request, variation)
+                    plan = with_other_faults(
+                        plan, request.system, variation.faults, beyond_budget=request.beyond_budget
+                    )
         check_generated(plan)
         return replace(plan, fences=self.fences)
 
@@ -136,9 +137,3 @@ class PlanSource:
         """Return the record to save with a distinct failure of this plan, which may be a saved one."""
         nodes = plan.expect.found.nodes if plan.expect.found else self.request.nodes
         return Discovery(failure_id, self.digest_drawn(plan.original_seed, plan.profile, nodes), nodes)
-
-
-def _vary(plan: Plan, request: PlanRequest, variation: Variation) -> Plan:
-    """Return the plan with the faults of the variation, and without references to the nodes that no longer join."""
-    varied = with_other_faults(plan, request.system, variation.faults, beyond_budget=request.beyond_budget)
-    return with_faults(replace(varied, faults=plan.faults), varied.faults)

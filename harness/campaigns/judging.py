@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ..plan import Plan
-from ..shrinking.edits import without_kinds
+from ..plan_edits import without_kinds
 from ..simulator.kernel import EVENTS_MAX
 from ..simulator.run import Run, run_plan
 from ..system import System

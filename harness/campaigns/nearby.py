@@ -30,7 +30,7 @@ from ...platforms import shell
 from ..plan import Delay, Expectation, Fault, Link, Phases, Plan
 from ..randomness import SeededRng, stream
 from ..world import PLAN_FILE, ReplayOptions
-lazy from ..shrinking.edits import map_times, with_operations
+lazy from ..plan_edits import map_times, with_operations
 
 T = TypeVar("T")
 P = TypeVar("P", bound=Plan)

@@ -17,11 +17,11 @@ from ...impl.node import MS, SECOND, Invocation
 from ..faults.generator import sort_nodes
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Delay, Expectation, Fault, Link, Phases, Plan, PlannedOperation, Program
+from ..plan_edits import map_times, rename_nodes
 from ..programs.go.bursts import in_bursts
 from ..programs.go.package import find_package
 from ..programs.node import GREETING_NS
 from ..randomness import SeededRng, stream
-from ..shrinking.edits import map_times, rename_nodes
 from .operations import KeyLimits, KeyPool
 from .services import SERVICES
 from .topologies import TOPOLOGIES

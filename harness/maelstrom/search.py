@@ -24,8 +24,8 @@ from ...histories.errors import UsageError
 from ...impl.node import MS, SECOND, Invocation, Rng
 from ..faults import PROFILES, kinds_of
 from ..plan import LEADER, Fault, Phases, Plan, PlannedOperation
+from ..plan_edits import rename_nodes, with_operations
 from ..randomness import SeededRng, stream
-from ..shrinking.edits import rename_nodes, with_operations
 from ..simulator.run import Run
 from ..simulator.triggers import Observer
 from ..styles import draw_plan, has_rounds

@@ -25,7 +25,7 @@ from ...histories.values import freeze
 from ...impl.node import SECOND, Error, Invocation
 from ...specs.model import Call
 from ..plan import Plan, PlannedOperation
-from ..shrinking.edits import extend_until
+from ..plan_edits import extend_until
 from ..shrinking.failure import Preconditions
 from ..simulator.run import Run
 from .plans import SAMPLED_INVOCATIONS, Setup, plan_operation, read_settings

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from ...checkers.minimal import ddmin
 from ..faults.steps import step_of
 from ..plan import Fault, Occurrence, Plan
-from .edits import with_faults
+from ..plan_edits import with_faults
 from .failure import Call, Failure, Proposals, Span
 from .started_faults import StartedFault, list_faults_until
 from .windows import close_gaps, keep_only, list_rotations

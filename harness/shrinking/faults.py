@@ -18,7 +18,7 @@ from ..faults.crash_causes import as_plain_crash
 from ..faults.nodes import RESTART
 from ..faults.steps import step_of
 from ..plan import LEADER, Fault, Occurrence, Plan
-from .edits import UNITS_NS, with_fault, with_faults
+from ..plan_edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, descend_greedily
 
 SINGLE_KINDS: Final = {"crash-loop": "crash"}

@@ -20,7 +20,7 @@ from ...checkers.minimal import ddmin
 from ...histories.trace import Trace
 from ...impl.node import MS
 from ..plan import Delay, Delivery, Link
-from .edits import UNITS_NS
+from ..plan_edits import UNITS_NS
 from .failure import Failure, Proposals
 
 OVERRIDES_MAX: Final = 40

@@ -16,6 +16,7 @@ from msgspec.structs import astuple, replace
 
 from ...checkers.minimal import ddmin
 from ..plan import Fault, Occurrence, Phases, Plan, is_prepared
+from ..plan_edits import with_fault, with_faults
 from .counterexample import (
     has_stable_trigger,
     keep_call_at_one_outage,
@@ -25,7 +26,6 @@ from .counterexample import (
     remove_other_operations,
     remove_quarters_of_operations,
 )
-from .edits import with_fault, with_faults
 from .failure import Failure, Proposals
 from .faults import list_started_faults, merge_faults, simplify_faults, trigger_earlier
 from .links import RELIABLE_LINK, simplify_environment

@@ -14,8 +14,8 @@ from ...checkers.minimal import ddmin
 from ...histories.session_names import client_of_session
 from ...impl.node import MS
 from ..plan import Phases, Plan
+from ..plan_edits import UNITS_NS, map_times, truncate_at, with_faults, with_operations, without_nodes
 from ..randomness import SeededRng
-from .edits import UNITS_NS, map_times, truncate_at, with_faults, with_operations, without_nodes
 from .failure import Failure, Proposals, descend_greedily
 
 

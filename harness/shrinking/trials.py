@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from ...checkers.minimal import ddmin
 from ..faults.steps import step_of
 from ..plan import Plan
-from .edits import map_times
+from ..plan_edits import map_times
 from .failure import Failure, Proposals, Span
 from .windows import without_gaps
 

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from ...specs.workloads.cell_calls import READS
 from ..plan import Phases, Plan
-from .edits import map_times, truncate_at, with_renamed_nodes
+from ..plan_edits import map_times, truncate_at, with_renamed_nodes
 from .failure import Call, Failure, Proposals, Span
 from .started_faults import StartedFault, list_faults_until
 

@@ -10,7 +10,7 @@ from upheld.claims.claim import Trials
 from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.conformance.suite import SuiteClaim
 from upheld.harness.campaigns.judging import EXTENSIONS_MAX
-from upheld.harness.shrinking.edits import extend_for
+from upheld.harness.plan_edits import extend_for
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
 from upheld.histories.evidence import Evidence

@@ -31,7 +31,7 @@ from upheld.conformance import (
     TransferLeadership,
 )
 from upheld.harness.campaigns.judging import EXTENSIONS_MAX
-from upheld.harness.shrinking.edits import extend_for
+from upheld.harness.plan_edits import extend_for
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
 from upheld.harness.system import kebab

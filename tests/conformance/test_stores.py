@@ -20,7 +20,7 @@ from upheld.claims.replication.quorum import REFERENCE
 from upheld.claims.suite_runs import run_suite
 from upheld.conformance import Implementation, Result
 from upheld.harness.campaigns.options import Options
-from upheld.harness.shrinking.edits import extend_for
+from upheld.harness.plan_edits import extend_for
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
 from upheld.histories.trace import LIFECYCLE, Trace

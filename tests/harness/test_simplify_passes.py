@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from upheld.harness.plan import Delivery, Fault, Occurrence, Plan, PlannedOperation
-from upheld.harness.shrinking.edits import with_faults, without_nodes
+from upheld.harness.plan_edits import with_faults, without_nodes
 from upheld.harness.shrinking.failure import Failure, Simplify
 from upheld.harness.shrinking.faults import (
     convert_to_event_triggers,

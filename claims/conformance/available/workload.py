@@ -9,8 +9,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from ....harness.plan import Fault, Plan, PlannedOperation
+from ....harness.plan_edits import extend_until
 from ....harness.randomness import SeededRng, stream
-from ....harness.shrinking.edits import extend_until
 from ....harness.system import Stage
 from ....harness.workloads import final_reads, operation, spread, with_constant_delays, written_values
 from ....impl.node import MS, Rng

@@ -24,7 +24,7 @@ from .timing import recovery_ns, settings_of
 lazy from ....checkers.runs.notes import milliseconds
 lazy from ....checkers.runs.recovery import Recovery, find_unserved
 lazy from ....checkers.runs.unread import describe_unread, find_unread
-lazy from ....harness.shrinking.edits import map_times
+lazy from ....harness.plan_edits import map_times
 lazy from ...cited_operations import anomaly_from_operations, asked_node
 
 ATTEMPTS: Final = 3

@@ -9,10 +9,10 @@ from typing import Any, Final, TypeVar
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import Undecided
-from ...histories.session_names import client_of_session
-from ...impl.node import MS, SECOND
-from ..plan import Fault, Occurrence, Phases, Plan, PlannedOperation
+from ..checkers.verdict import Undecided
+from ..histories.session_names import client_of_session
+from ..impl.node import MS, SECOND
+from .plan import Fault, Occurrence, Phases, Plan, PlannedOperation
 
 T = TypeVar("T")
 Rename = Callable[[str], str | None]
