@@ -149,6 +149,8 @@ def _replace_at(
     """Replace each value at these positions. `replace` gets the position, the text that introduces it, and the value."""
 
     def replace_match(position: Position, match: re.Match[bytes]) -> bytes:
+        if match[1] is None:
+            return match[0]
         before = match.string[match.start() : match.start(1)]
         return before + replace(position, before, match[1]) + match.string[match.end(1) : match.end()]
 

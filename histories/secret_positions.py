@@ -1,7 +1,8 @@
 """The positions at which protocols, URLs and programs expect a credential.
 
-Each pattern has one group, the credential. It begins with a literal or at the start of a word, and whatever it may
-have to read again is bounded, so a search takes linear time.
+Each pattern has one group, the credential. A match without that group skips text that only looks like the position.
+A pattern begins with a literal or at the start of a word, and whatever it may have to read again is bounded, so a
+search takes linear time.
 """
 
 from __future__ import annotations
@@ -36,12 +37,26 @@ _ARGUMENT: Final = rb"""(?![-,:\]}])((?<=')[^'\n]{1,256}(?=')|(?<=")[^"\\\n]{1,2
 _OPTIONS: Final = rb"""(?=[ "'\\])[^\n;|&]{,200}?(?<=[ "'])"""
 """The words between a program and one of its options."""
 
+_OPTION_VALUE: Final = rb"""(?<![\w-])--?[a-z][\w-]{1,40}+(?:=| +|(?=%b,)%b(?=[\w./-]{,80}+%b))[\w./-]{,64}?""" % (
+    _QUOTE,
+    _GAP,
+    _QUOTE,
+)
+"""An option and the start of its value, which is one word. Unlike `-ec 'mysql ...'`, `-store mysql` runs no program."""
+
+_MYSQL: Final = rb"\b(?:mysql|mariadb)-?(?:admin|dump)?"
 _HEADER: Final = (
     rb"(?:api-?key|-(?:auth|access|secret)-key|(?:api|auth|access|private|security|vault)-token|-secret|-password)"
 )
 _HEADER_HINTS: Final = b"apikey api-key auth-key access-key -token -secret -password"
 _PARAMETER: Final = rb"(?:passw(?:or)?d|pwd|secret(?:_key)?|api[_-]?key|(?:access|auth|refresh|private|security).token)"
 _PARAMETER_HINTS: Final = b"passwd= password= pwd= secret= key= token="
+CREDENTIAL_NAME: Final = (
+    rb"(?:%b|(?<![a-z])(?:pass|auth|jwt)|passcode|passphrase|credentials?|(?:access|auth|refresh)token)" % _PARAMETER
+)
+"""The end of the name of a field that holds a credential. It omits `token`, which may be that of a lock."""
+
+_CREDENTIAL_HINTS: Final = b"pass pwd secret key token auth jwt credential"
 _BULK: Final = rb"\$\d+\r\n[^\r]{,256}\r\n"
 
 IN_MESSAGES: Final = (
@@ -51,11 +66,11 @@ IN_MESSAGES: Final = (
     _at(b"cookie:", rb"\ncookie:[^=\r\n]*=([^\r\n]+)"),
     _at(b"cookie:", rb"\nset-cookie:[^=\r\n]*=([^;\r\n]+)"),
     _at(_PARAMETER_HINTS, rb"(?:\A|\r\n\r\n)\w{,40}?%b=([^&\s]+)" % _PARAMETER),  # the first field of a form
-    # Redis: AUTH, HELLO and CONFIG SET. Then an inline AUTH, which SMTP has too.
+    _at(_CREDENTIAL_HINTS, rb'"[\w.-]{,40}?%b" ?: ?"((?:[^"\\\0-\x1f]|\\.)++)' % CREDENTIAL_NAME),  # a field of JSON
+    # Redis: AUTH, HELLO and CONFIG SET.
     _at(b"auth", rb"\*(?:2\r\n\$4\r\nAUTH\r\n|3\r\n\$4\r\nAUTH\r\n%b)\$\d+\r\n([^\r]+)" % _BULK),
     _at(b"hello", rb"\$5\r\nHELLO\r\n%b\$4\r\nAUTH\r\n%b\$\d+\r\n([^\r]+)" % (_BULK, _BULK)),
     _at(b"requirepass masterauth", rb"\$3\r\nSET\r\n\$\d+\r\n(?:requirepass|masterauth)\r\n\$\d+\r\n([^\r]+)"),
-    _at(b"auth", rb"(?:\A|\r\n)(?<!\$\d\r\n)(?<!\$\d\d\r\n)(?-i:AUTH) (?!LOGIN\r)(?:\S+ )?(\S+)(?=\r\n)"),
     _at(b"setuser", rb"(?<=[\n ])[<>](\S+)"),  # the hint alone limits it to Redis's ACL SETUSER
     # The metadata of a simulated gRPC call.
     _at(b'","', rb'\["(?:authorization|cookie|[\w-]{,40}?%b)","([^"\\]+)' % _HEADER),
@@ -93,7 +108,11 @@ IN_TEXT: Final = (
         is_certain=False,
     ),
     _at(b"redis- valkey-", rb"(?:redis|valkey)-(?:cli|benchmark)%b(?-i:-a)%b%b" % (_OPTIONS, _GAP, _ARGUMENT)),
-    _at(b"mysql mariadb", rb"\b(?:mysql|mariadb)-?(?:admin|dump)?%b(?-i:-p)(?!ort\b)'?%b" % (_OPTIONS, _ARGUMENT)),
+    _at(
+        b"mysql mariadb",
+        rb"%b%b(?=%b(?-i:-p[a-z-]++)(?!\w))" % (_OPTION_VALUE, _MYSQL, _OPTIONS)  # skips `-store mysql -peers`
+        + rb"|%b%b(?-i:-p)(?!ort\b)'?%b" % (_MYSQL, _OPTIONS, _ARGUMENT),
+    ),
     _at(b"mongosh sshpass", rb"(?:mongosh|sshpass)%b(?-i:-p)%b%b" % (_OPTIONS, _GAP, _ARGUMENT)),
     _at(b"curl etcdctl", rb"(?:curl|etcdctl)%b(?-i:-u|--user)(?:=|%b)[\w.@-]*+:(%b)" % (_OPTIONS, _GAP, _BARE)),
     _at(b"password=", rb"(?<![\w-])password=(?=\S{1,256}?[ ;]{1,4}[a-z]{2,16}=)'?(%b)" % _BARE),

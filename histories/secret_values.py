@@ -172,5 +172,5 @@ def _find_by_position(text: str) -> Iterator[str]:
     for position in select_positions(content, IN_TEXT):
         for spelling in position.pattern.findall(content):
             value = spelling.decode(errors="surrogatepass")
-            if not value.startswith(_NOT_LITERAL) and value.lower() not in SWITCH_VALUES:
+            if value and not value.startswith(_NOT_LITERAL) and value.lower() not in SWITCH_VALUES:
                 yield value

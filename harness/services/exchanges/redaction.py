@@ -1,8 +1,13 @@
 """Removes the credentials from the traffic in a trace. Every segment keeps its size.
 
-Each direction of a connection is joined first, so it does not matter where a write or a segment ends. Decoded messages
-and plain text then lose what stands at the `secret_positions`. In other data a credential could be anywhere, so all of
-it is masked except its JSON objects, which many programs frame with a binary length.
+Each direction of a connection is joined first, so it does not matter where a write or a segment ends. All data loses
+what stands at the `secret_positions`. The less upheld can read, the more it masks besides:
+
+- A decoded message loses its compressed parts.
+- In other text, a login names itself, as in `a1 LOGIN`, `PASS` or `passcode:`. The client's line loses all that follows
+  such a word, since the order of the arguments is unknown. A login that takes several steps continues in Base64.
+- In other data a credential could be anywhere, so all of it is masked except its JSON objects, which many programs
+  frame with a binary length.
 """
 
 from __future__ import annotations
@@ -10,7 +15,7 @@ from __future__ import annotations
 import re
 from base64 import b64encode
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from io import BytesIO
 from itertools import pairwise
 from typing import Any, Final
@@ -18,6 +23,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ....histories.masking import Masker, current_masker
+from ....histories.secret_positions import CREDENTIAL_NAME
 from ....histories.trace import FRAMING, Trace
 from ....histories.values import Map
 from . import postgres
@@ -29,6 +35,19 @@ GRPC_HELLO: Final = b'["hello",0]\n'
 """The first frame of a simulated gRPC connection. Reports decode the others."""
 
 _JSON_START: Final = re.compile(rb'\{"[^\0-\x1f]*+')
+_LOGIN: Final = re.compile(
+    rb"""(?imx)
+    ^ [^{\n]*?  # the fields of JSON are masked one by one
+    (?: (?<![\w/.-]) (?: log[io]n | auth(?:enticate)? | identify ) (?: [ ](?-i:PLAIN|LOGIN)\b )?+ | %b )
+    (?: [ \t:=>] | (?=\r?\n) )
+    (?P<arguments> (?: [^\r\n]*\{\d+\+?\}\r\n )* [^\r\n]* )  # a line that ends with a length continues on the next
+    (?P<responses> (?: \r?\n (?:[a-z\d+/]{4})* [a-z\d+/]{2}[a-z\d+/=]{2} (?=\r?$) )* )
+    """
+    % CREDENTIAL_NAME
+)
+_LINE: Final = re.compile(rb"[^\r\n]+")
+_COMMAND: Final = re.compile(rb"[A-Z]{4}|[a-z]{4}")
+"""A command such as `STAT` or `ping`, which happens to be valid Base64."""
 
 
 def redact_traffic(trace: Trace) -> Trace:
@@ -70,12 +89,37 @@ def _redact_connection(masker: Masker, *directions: Sequence[Transfer]) -> Itera
     reply_ends = [message.end for message in reply_decoder.feed(replies)] if request_ends else []
     if protocol == postgres.NAME and request_ends:
         requests = postgres.mask_passwords(requests, request_ends[0])
-    for data, ends in ((requests, request_ends), (replies, reply_ends)):
+    for data, ends, decoder in ((requests, request_ends, request_decoder), (replies, reply_ends, reply_decoder)):
+        readable = _mask_ranges(data, decoder.compressed)
         # A value at the end of a body has no delimiter, so each message is redacted alone.
-        *messages, rest = (data[start:end] for start, end in pairwise((0, *ends, len(data))))
-        if not data.startswith(GRPC_HELLO) and UNPRINTABLE.search(rest.decode(errors="replace")):
-            rest = _keep_only_json(rest)
+        *messages, rest = (readable[start:end] for start, end in pairwise((0, *ends, len(data))))
+        if not data.startswith(GRPC_HELLO):
+            rest = _mask_undecoded(rest, is_client=decoder is request_decoder)
         yield b"".join(map(masker.redact_payload, (*messages, rest)))
+
+
+def _mask_undecoded(data: bytes, *, is_client: bool) -> bytes:
+    if UNPRINTABLE.search(data.decode(errors="replace")):
+        return _keep_only_json(data)
+    # A server uses the same words in prose, as in `-ERR auth failed`.
+    return _mask_ranges(data, _find_logins(data)) if is_client else data
+
+
+def _find_logins(text: bytes) -> Iterator[range]:
+    """Yield the parts of a client's lines that may hold a credential, without their line breaks."""
+    for login in _LOGIN.finditer(text):
+        for line in _LINE.finditer(text, *login.span("arguments")):
+            yield range(*line.span())
+        for line in _LINE.finditer(text, *login.span("responses")):
+            if not _COMMAND.fullmatch(line[0]):
+                yield range(*line.span())
+
+
+def _mask_ranges(data: bytes, ranges: Iterable[range]) -> bytes:
+    masked = bytearray(data)
+    for each in ranges:
+        masked[each.start : each.stop] = b"*" * len(each)
+    return bytes(masked)
 
 
 def _keep_only_json(data: bytes) -> bytes:

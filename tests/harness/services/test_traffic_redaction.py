@@ -1,5 +1,6 @@
 """The traffic in a trace loses its credentials, however it was split and whatever its protocol."""
 
+import gzip
 import re
 from base64 import b64decode, b64encode
 from types import SimpleNamespace
@@ -7,10 +8,12 @@ from unittest.mock import Mock
 
 import pytest
 
+from upheld.harness.campaigns.store import TRACE_FILE, Store
 from upheld.harness.plan import Plan
 from upheld.harness.services.exchanges.redaction import redact_traffic
 from upheld.harness.services.machines.transport import Connection, Transport
 from upheld.harness.services.segments import Segment
+from upheld.histories.formats import trace as trace_format
 from upheld.histories.history import History
 from upheld.histories.trace import FRAMING, Note, Trace
 from upheld.histories.values import Map
@@ -18,6 +21,8 @@ from upheld.reports.services.account import build_account
 
 LOGIN = "\0\0\0\x09\0\x03\0\0\0"
 FORM = "POST / HTTP/1.1\r\nContent-Length: 13\r\n\r\npassword=«word»"
+GZIP = gzip.compress(b"app:word", mtime=0).decode("latin-1")  # it must not contain the bytes of « and »
+CHUNKED_GZIP = f"9\r\n«{GZIP[:9]}»\r\n{len(GZIP) - 9:x}\r\n«{GZIP[9:]}»\r\n0\r\n\r\n"
 
 # What the client sends, and what the server does. What stands between « and » is masked, and all else must stay.
 CONNECTIONS = {
@@ -36,6 +41,30 @@ CONNECTIONS = {
     "upgrade": ("GET / HTTP/1.1\r\n\r\n«\x82\x04word»", "HTTP/1.1 101 Switching\r\n\r\n«\x82\x04word»"),
     "JSON after its length": ('«\0\0\0\x07»{"a":1}«\0\0\0\x0d»{"b":{"c":2}}«\0word»', ""),
     "text": ("put x 1\nget x\n", "ok\n1\n"),
+    "text with similar words": ("PUT last_login 7\nPUT bypass 7\nPUT author me\nLOCK token 7\nGET auth\nGET x\n", ""),
+    "JSON lines": ('{"op":"put","key":"auth","value":"pass it on","token":"a7731"}\n', '{"error":"login failed"}\n'),
+    "inline Redis": ("AUTH «word»\r\nPING\r\nHELLO 3 AUTH «app word»\r\n", "-ERR auth failed\r\n"),
+    "IMAP": ('a1 LOGIN «app "a word"»\r\na2 SELECT INBOX\r\n', "* OK ready\r\na1 OK LOGIN completed\r\n"),
+    "IMAP with literals": ("a1 login «{3}»\r\n«app {6+}»\r\n«a word»\r\na2 NOOP\r\n", ""),
+    "IMAP with SASL": ("a1 AUTHENTICATE PLAIN\r\n«AGEAd29yZA==»\r\na2 NOOP\r\n", "+ \r\n"),
+    "POP3": ("USER app\r\nPASS «a word»\r\nSTAT\r\nRETR 1\r\n", "+OK send PASS now\r\n"),
+    "FTP": ("USER app\r\nPASS «word»\r\nPASV\r\nRETR a\r\n", "331 Password required for app\r\n"),
+    "SMTP in steps": ("AUTH LOGIN\r\n«YXBw»\r\n«d29yZA==»\r\nMAIL FROM:<a@b>\r\n", "334 VXNlcm5hbWU6\r\n"),
+    "SMTP with a user": ("AUTH LOGIN «YXBw»\r\n«d29yZA==»\r\nQUIT\r\n", ""),
+    "NATS": ('CONNECT {"user":"app","pass":"«word»","auth_token":"«word»"}\r\nPUB a 2\r\nhi\r\n', "PONG\r\n"),
+    "STOMP": ("«CONNECT\nlogin:app\npasscode:word\n\n\0»", ""),
+    "unfinished STOMP": ("CONNECT\nlogin:«app»\npasscode:«word»\nhost:mq\n", ""),
+    "XMPP": ("<stream to='a'><auth «mechanism='PLAIN'>AGEAd29yZA==</auth>»", ""),
+    "protocol of the user": ("HELLO user=app db_password=«word»\nPUT x 1\n", ""),
+    "gzip": (
+        f"POST / HTTP/1.1\r\nContent-Encoding: gzip\r\nContent-Length: {len(GZIP)}\r\n\r\n«{GZIP}»" + FORM,
+        f"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{CHUNKED_GZIP}HTTP/1.1 204\r\n\r\n",
+    ),
+    "encoding without a signature": (
+        "PUT / HTTP/1.1\r\nContent-Encoding: br\r\nContent-Length: 9\r\n\r\n«\x8b\x01\x80word»",
+        "HTTP/1.1 200 OK\r\nContent-Encoding: identity\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n",
+    ),
+    "gzip in Redis": (f"*3\r\n$3\r\nSET\r\n${len(GZIP)}\r\n«{GZIP}»\r\n$1\r\nx\r\n", f"${len(GZIP)}\r\n«{GZIP}»\r\n"),
 }
 
 
@@ -63,6 +92,18 @@ def test_a_connection_loses_only_what_may_be_a_credential(directions, size):
     real, masked = (trace_of(*each, size=size) for each in zip(*map(spell_out, directions), strict=True))
     assert redact_traffic(real) == masked
     assert redact_traffic(masked) == masked
+
+
+@pytest.mark.parametrize("name", ["IMAP", "POP3", "FTP", "SMTP", "SMTP in steps", "NATS", "STOMP", "gzip"])
+def test_a_saved_trace_has_no_password_in_any_encoding(name, tmp_path):
+    requests, replies = (spell_out(each)[0] for each in CONNECTIONS[name])
+    trace = redact_traffic(trace_of(requests, replies, size=1000))
+    folder = Store(tmp_path).write("x", "run", {TRACE_FILE: b"".join(trace_format.write(trace))}, world="services")
+    saved = (folder / TRACE_FILE).read_bytes()
+    traffic = b"".join(map(b64decode, re.findall(rb'"data":"([^"]*)"', saved)))
+    assert len(traffic) == len(requests + replies)
+    for encoded in (b"word", b"d29yZA", GZIP[10:-8].encode("latin-1")):
+        assert encoded not in re.sub(rb"(?i)password", b"", saved + traffic)
 
 
 def test_a_known_secret_is_masked_across_segments(monkeypatch):
