@@ -22,8 +22,10 @@ def substitution_entries(variant: Variant) -> Iterator[CoverageEntry]:
     caveat = partial(CoverageEntry, kind="caveat", treatment="interpreted")
     nodes_by_phrase = defaultdict[str, list[str]](list)
     for node, container in project.containers.items():
-        if container.substitution:
-            nodes_by_phrase[container.substitution].append(node)
+        is_executable = host.cluster.is_named_executable(node) and container.words[0] == "python"
+        is_executable &= node not in host.cluster.stand_ins
+        if phrase := container.with_substitution("Python as an executable" if is_executable else "").substitution:
+            nodes_by_phrase[phrase].append(node)
     for phrase, nodes in nodes_by_phrase.items():
         yield caveat(name=f"substituted in {', '.join(nodes)}: {phrase}", code=SUBSTITUTION)
     if left_out := sorted(set(project.left_out.values())):

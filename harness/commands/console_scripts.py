@@ -11,6 +11,10 @@ from pathlib import Path
 from typing import Final
 
 SCRIPTS: Final = str(Path(sys.executable).parent)
+
+DEFAULT_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+LOCAL_PATH: Final = f"{SCRIPTS}:{DEFAULT_PATH}"
+"""The `PATH` of an image that sets none, and the same with the programs that are installed beside upheld."""
 HEADER_BYTES: Final = 4096
 
 LAUNCHER: Final = re.compile(rb"#!(?:/bin/sh\n'''exec' )?.*/'?python[\d.]*t?['\"]?(?: .*)?\n")

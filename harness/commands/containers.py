@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import posixpath
+from signal import SIGTERM
 from typing import Literal
 
 import msgspec
@@ -12,13 +13,14 @@ import msgspec
 class Mount(msgspec.Struct, frozen=True):
     """A file or folder at the absolute path `target` of an image.
 
-    `source` is the real path of a part of the project, which nodes only read. It is "" for a volume, which starts
-    empty and belongs to one node. `is_shared` says that another service would see the files that this one adds there.
+    `source` is the real path of a part of the project, or "" for a folder that starts empty. A node's changes stay on
+    its own disk. A bind mount `is_bound`, and `is_shared` says that another service would see those changes.
     """
 
     target: str
     source: str = ""
     is_shared: bool = False
+    is_bound: bool = False
 
 
 class HealthCheck(msgspec.Struct, frozen=True):
@@ -40,10 +42,14 @@ class Container(msgspec.Struct, frozen=True, kw_only=True):
         workdir: The image's working folder, or "" if it has none.
         mounts: What the Dockerfile copies, then the volumes. A later one covers an earlier one.
         hosts: Its host names, other than the name of the service.
+        host_name: The name that it has for itself.
+        hidden_hosts: The nodes and host names that are on none of its networks.
         ports: The ports that it declares. Clients contact the first.
         after: The services that must be ready before its first start. A job is ready when it has succeeded.
         after_started: Those of them whose health compose would not wait for.
         health: Its health check, or None if it is ready once it listens, or at once if it has no port.
+        shell: The local program that behaves as the image's `/bin/sh`.
+        stop_signal: What its program receives at a restart, or 0 if a shell would keep that from it.
         is_job: Whether it runs once, until it exits with status 0.
         is_stock: Whether it is a database that upheld starts as its image would. That is infrastructure by default.
         starts_slowly: Whether its first start is worth making only once for all runs.
@@ -56,10 +62,14 @@ class Container(msgspec.Struct, frozen=True, kw_only=True):
     workdir: str = ""
     mounts: tuple[Mount, ...] = ()
     hosts: tuple[str, ...] = ()
+    host_name: str = ""
+    hidden_hosts: tuple[str, ...] = ()
     ports: tuple[int, ...] = ()
     after: tuple[str, ...] = ()
     after_started: tuple[str, ...] = ()
     health: HealthCheck | None = None
+    shell: str = "sh"
+    stop_signal: int = int(SIGTERM)
     is_job: bool = False
     is_stock: bool = False
     starts_slowly: bool = False

@@ -44,6 +44,11 @@ def parse_services(text: str) -> dict[str, ServiceConfig]:
     return dict(sorted(services.items()))
 
 
+def parse_internal_networks(text: str) -> set[str]:
+    """Return the networks in compose's JSON that have no route to the outside."""
+    return {name for name, network in json.loads(text).get("networks", {}).items() if network.get("internal")}
+
+
 def read_inputs(files: Sequence[Path]) -> Iterator[str]:
     """Yield the texts of the compose files, and of those that compose may have read with them. It names none."""
     inputs = [file.resolve() for file in files]

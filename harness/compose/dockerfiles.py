@@ -14,13 +14,20 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ...usercode.ownership import display_path
+from ..commands.console_scripts import DEFAULT_PATH
 from ..commands.containers import Container, Mount, resolve_path
 from .stock import CannotRun
-
-DEFAULT_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+from .wrappers import expand_variables
 
 _HEREDOC: Final = re.compile(r"""(?m)^([^#\n]*<<-?["']?(\w+).*\n)(?:.*\n)*?\t*\2$""")
-_WITH_MODIFIER: Final = re.compile(r"\$\{(\w+):?([-+])([^{}]*)\}")
+_EMPTY_LINE: Final = re.compile(r"(?m)^\s*\n")
+_WITH_MODIFIER: Final = re.compile(r"(?<!\\)\$\{(\w+)(:?)([^\w:}])((?:[^{}]|\{\w+\})*)\}")
+"""Matches the parts of `${NAME:-word}` and the like, if the word has only plain variables."""
+
+_MKDIR: Final = re.compile(r"\bmkdir\s+(?:-m\s*\d+\s+|-\S+\s+)*([^;&|<>()]+)")
+_EXEC_SHELL_BASE: Final = re.compile(r"alpine|busybox|wolfi|chainguard|fedora|centos|\bubi\d|(rocky|alma|amazon)linux")
+"""Matches the images whose `/bin/sh` is ash or bash. That of Debian and Ubuntu, and so of most images, is dash."""
+
 _GO_BUILD: Final = re.compile(r"\bgo (?:build|install)\b[^&;|]*?(?:(?<!-o)\s+(\.[\w./-]*|[\w./-]+\.go))?\s*(?:[&;|]|$)")
 _FLAGS: Final = re.compile(r"(?:--\S+\s+)*")
 
@@ -32,10 +39,13 @@ class Image:
     Attributes:
         base: The published image from which it starts.
         copies: The files and folders that it has from the project.
+        folders: Those that its build makes with `mkdir`.
+        volumes: The paths in its VOLUME instructions.
+        shell: The words before a command in the shell form.
         built: The paths that the build fills with something else, such as a compiled program.
         health_test: Its health check, in the form of compose's `test`.
         has_run: Whether the build runs commands.
-        ignores_files: Whether the build has a `.dockerignore`.
+        ignored: The other parts of the build that have no effect here.
         has_python: Whether it may have Python's console scripts.
         go_package: The folder or file of the project that its build compiles with Go, or "".
     """
@@ -47,12 +57,21 @@ class Image:
     entrypoint: Sequence[str] = ()
     command: Sequence[str] = ()
     copies: list[Mount] = field(default_factory=list)
+    folders: list[str] = field(default_factory=list)
+    volumes: list[str] = field(default_factory=list)
+    shell: Sequence[str] = ("/bin/sh", "-c")
+    stop_signal: str = "SIGTERM"
     built: list[str] = field(default_factory=list)
     health_test: Sequence[str] = ()
     has_run: bool = False
-    ignores_files: bool = False
+    ignored: list[str] = field(default_factory=list)
     has_python: bool = False
     go_package: str = ""
+
+    @property
+    def local_shell(self) -> str:
+        """The program that is closest to its `/bin/sh`. Unlike dash, bash and ash `exec` the last command of `-c`."""
+        return "bash" if _EXEC_SHELL_BASE.search(self.base) else "sh"
 
     def locate(self, path: str) -> str | None:
         """Return the file or folder of the project that was copied to an absolute path, or None."""
@@ -75,7 +94,8 @@ def read_image(build: Mapping[str, Any]) -> Image:
         name = display_path(file) if file else "its inline Dockerfile"
         problem = error.strerror if isinstance(error, OSError) else error
         raise CannotRun(f"cannot read {name}: {problem}; correct its `build`, or leave it out") from error
-    image.ignores_files = Path(build["context"], ".dockerignore").is_file()
+    if Path(build["context"], ".dockerignore").is_file():
+        image.ignored.append(".dockerignore")
     image.has_python = bool(re.search(r"(?i)python|conda|\b(pip3?|uv|poetry)\b", text))
     return image
 
@@ -101,8 +121,8 @@ class _Build:
         self._has_own_command = False
 
     def follow(self, text: str) -> Image:
-        # The library would take the lines of a here-document for instructions.
-        source = io.BytesIO(_HEREDOC.sub(r"\1", text).encode())
+        # The library would take the lines of a here-document for instructions, and end one at an empty line.
+        source = io.BytesIO(_EMPTY_LINE.sub("", _HEREDOC.sub(r"\1", text)).encode())
         for line in self._library.DockerfileParser(fileobj=source).structure:
             self._apply(line["instruction"], line["value"].strip())
         if not self._stages:
@@ -128,23 +148,37 @@ class _Build:
             case "WORKDIR":
                 image.workdir = resolve_path(image.workdir, " ".join(self._split(text)))
             case "CMD":
-                image.command = _read_command(text)
+                image.command = _read_command(text, image.shell)
                 self._has_own_command = True
             case "ENTRYPOINT":
-                image.entrypoint = _read_command(text)
+                image.entrypoint = _read_command(text, image.shell)
                 if not self._has_own_command:  # it resets an inherited CMD
                     image.command = ()
             case "HEALTHCHECK":
                 command = _FLAGS.sub("", text, count=1).split(maxsplit=1)[1:]  # what follows CMD; NONE has nothing
-                image.health_test = ["CMD", *_read_command(command[0])] if command else ()
+                image.health_test = ["CMD", *_read_command(command[0], image.shell)] if command else ()
+            case "SHELL":
+                image.shell = _read_command(text, ())
+            case "STOPSIGNAL":
+                image.stop_signal = " ".join(self._split(text))
+            case "VOLUME":
+                image.volumes += [resolve_path("/", each) for each in self._split_paths(text)]
             case "COPY" | "ADD":
                 self._copy(text, unpacks=instruction == "ADD")
             case "RUN":
                 image.has_run = True
                 image.built += [resolve_path(image.workdir, each) for each in re.findall(r"\s-o\s+([\w./-]+)", text)]
+                for paths in _MKDIR.findall(text):
+                    image.folders += [resolve_path(image.workdir, each) for each in self._split_plain(paths)]
                 if match := _GO_BUILD.search(text):
                     package = resolve_path(image.workdir, match[1] or ".")
                     image.go_package = image.locate(package) or ""
+            case "COMMENT" | "EXPOSE" | "LABEL" | "MAINTAINER":
+                pass
+            case "USER" | "ONBUILD":
+                image.ignored.append(instruction)
+            case _:
+                raise ValueError(f"upheld does not know the instruction {instruction}")
 
     def _begin_stage(self, text: str) -> None:
         self._image = self._preamble  # FROM sees only its arguments
@@ -160,17 +194,18 @@ class _Build:
         paths = _FLAGS.sub("", text, count=1)
         flags = self._split(text.removesuffix(paths))
         origin = next((each.removeprefix("--from=") for each in flags if each.startswith("--from=")), "")
-        if paths.startswith("["):
-            paths = " ".join(f'"{each}"' for each in json.loads(paths))
-        *patterns, destination = self._split(paths)
+        if any(each.startswith("--exclude") for each in flags):
+            self._image.ignored.append("--exclude")
+        *patterns, destination = self._split_paths(paths)
         target = resolve_path(self._image.workdir, destination)
         is_folder = destination.endswith(("/", ".")) or target == self._image.workdir or self._is_folder(target)
         for pattern in patterns:
             file_target = resolve_path(target, posixpath.basename(pattern)) if is_folder else target
             if origin:
                 mounts = self._find_in_stage(origin, resolve_path("/", pattern), target, file_target)
-            elif unpacks and re.search(r"://|\.(tar(\.\w+)?|tgz)$", pattern):
+            elif pattern.startswith("<<") or (unpacks and re.search(r"://|\.(tar(\.\w+)?|tgz)$", pattern)):
                 mounts = []
+                self._image.ignored.append(f"the {'ADD' if unpacks else 'COPY'} to {file_target}")
             else:
                 mounts = self._find_in_context(pattern, target, is_folder=is_folder, keeps_parents="--parents" in flags)
             self._image.copies += mounts
@@ -204,7 +239,10 @@ class _Build:
 
     def _is_folder(self, path: str) -> bool:
         known = [*DEFAULT_PATH.split(":"), "/etc", "/opt", "/srv", "/docker-entrypoint-initdb.d"]
-        if path in known or any(mount.target.startswith(f"{path}/") for mount in self._image.copies):
+        made = [*self._image.folders, *self._image.volumes]
+        if path in known or path in made:
+            return True
+        if any(each.startswith(f"{path}/") for each in (*made, *(mount.target for mount in self._image.copies))):
             return True
         source = self._image.locate(path)
         return source is not None and Path(source).is_dir()
@@ -215,23 +253,39 @@ class _Build:
     def _split(self, text: str) -> list[str]:
         return list(self._library.util.WordSplitter(self._apply_modifiers(text), envs=self._variables()).split())
 
+    def _split_paths(self, text: str) -> list[str]:
+        """Return the paths in a JSON list, or the words of any other text."""
+        if text.startswith("["):
+            text = " ".join(f'"{each}"' for each in json.loads(text))
+        return self._split(text)
+
+    def _split_plain(self, text: str) -> list[str]:
+        """Return those words of a shell's command that need only the image's variables."""
+        words = [expand_variables(word.strip("\"'"), self._variables()) for word in text.split()]
+        return [word for word in words if re.fullmatch(r"[\w./][\w./-]*", word)]
+
     def _apply_modifiers(self, text: str) -> str:
         """Return `text` without `${NAME:-default}` and `${NAME:+other}`, which the library does not know."""
 
         def choose(match: re.Match[str]) -> str:
-            name, modifier, word = match.groups()
-            is_set = bool(self._variables().get(name))
+            name, colon, modifier, word = match.groups()
+            value = self._variables().get(name)
+            is_set = bool(value) if colon else value is not None
             if modifier == "+":
                 return word if is_set else ""
-            return f"${{{name}}}" if is_set else word
+            if modifier == "-" or (modifier == "?" and is_set):
+                return f"${{{name}}}" if is_set else word
+            raise ValueError(f"upheld cannot expand {match[0]}")
 
-        return _WITH_MODIFIER.sub(choose, text)
+        while _WITH_MODIFIER.search(text):  # the innermost come first
+            text = _WITH_MODIFIER.sub(choose, text)
+        return text
 
 
-def _read_command(text: str) -> list[str]:
+def _read_command(text: str, shell: Sequence[str]) -> list[str]:
     """Return the words of a command. As in Docker, any text that is not a JSON list is one for the shell."""
     try:
         words = json.loads(text)
     except ValueError:
         words = None
-    return [str(word) for word in words] if isinstance(words, list) else ["/bin/sh", "-c", text]
+    return [str(word) for word in words] if isinstance(words, list) else [*shell, text]

@@ -13,37 +13,19 @@ import shlex
 import shutil
 from collections.abc import Collection, Sequence
 from contextlib import suppress
-from itertools import dropwhile
 from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 
-from ..commands.console_scripts import SCRIPTS
+from ..commands.console_scripts import DEFAULT_PATH, SCRIPTS
 from ..commands.containers import Container, resolve_path
 from ..commands.description import CommandLine
+from ..commands.interpreter import PYTHON_NAME, find_script_index, fits_python_runtime
 from ..commands.placeholders import PLACEHOLDER, placeholder_pattern, split_command
-from .dockerfiles import DEFAULT_PATH, Image, repository_of
+from .dockerfiles import Image, repository_of
 from .stock import CannotRun
-from .wrappers import SHELLS
-
-_PYTHON: Final = re.compile(r"python(3(\.\d+)?)?")
-_DECISIVE_SETTING: Final = re.compile(
-    r"PYTHON(HOME|OPTIMIZE|SAFEPATH|PLATLIBDIR|INTMAXSTRDIGITS|TZPATH|_GIL|_CPU_COUNT)=(?!0?$)"
-    r"|PYTHONUTF8=0|PYTHONIOENCODING=(?!(?i:utf[-_]?8)|$)|PYTHONWARNINGS=.*error|LD_LIBRARY_PATH=|LD_PRELOAD="
-)
-"""The settings that change what a Python program does. Images set many others out of habit."""
-
-_FORKING: Final = re.compile(
-    r"gunicorn|hypercorn|dramatiq|rq worker|(uvicorn|fastapi) .*--workers[ =](?!1\b)"
-    r"|celery(?!.*\b(solo|threads)\b).* worker\b"
-)
-"""Matches the commands of the usual servers and workers that fork. Any other is refused when it does."""
-
-_RELOADING_OPTIONS: Final = {
-    "flask": ("--reload", "--debug"),
-    **dict.fromkeys(("fastapi", "gunicorn", "hypercorn", "uvicorn"), ("--reload",)),
-}
+from .wrappers import SHELLS, choose_shell
 
 _SCRIPT_BYTES_MAX: Final = 65_536
 
@@ -86,9 +68,9 @@ def with_local_program(container: Container, image: Image, *, is_given: bool) ->
     words = (*_find_program(program, container, folders, image, is_given=is_given), *arguments)
     container = replace(container, words=words, environment=environment)
     if CommandLine.parse(words).is_python:
-        container = _prepare_python(_without_reloader(container))
+        container = _prepare_python(container)
     elif not is_given:
-        _refuse_built_programs(words, folders, image)
+        _refuse_built_programs(container, folders, image)
         container = container.with_substitution("local programs in its shell" if words[0] in SHELLS else "")
     if container.words[0] not in SHELLS and "/" not in words[0]:
         return container
@@ -104,13 +86,13 @@ def _find_program(
     name = posixpath.basename(program)
     if is_given and "/" in program and (PLACEHOLDER.search(program) or Path(program).is_absolute()):
         if os.path.isfile(program):  # noqa: PTH113  # accepts names of any length
-            return _start_file(program)
+            return _start_file(program, program, container.shell)
         if PLACEHOLDER.search(program):
             return [program]
-    if _PYTHON.fullmatch(name):
+    if PYTHON_NAME.fullmatch(name):
         return ["python"]
     if name in SHELLS:
-        return ["bash" if name == "bash" else "sh"]
+        return [choose_shell(name, container.shell)]
     paths = [program] if "/" in program else [f"{folder}/{program}" for folder in folders]
     paths = [resolve_path(container.workdir, path) for path in paths]
     # The scripts of a virtual environment in the project may be for another interpreter.
@@ -119,7 +101,7 @@ def _find_program(
     for path in paths:
         file = container.locate(path)
         if file and Path(file).is_file() and not (is_console_script and "venv/" in path):
-            return _start_file(file)
+            return _start_file(file, path, container.shell)
     if is_given:
         if "/" not in program and (is_console_script or shutil.which(program)):
             return [program]
@@ -134,12 +116,15 @@ def _find_program(
     raise ProgramMissing(f"its program {program} is not a file of the project{advice}")
 
 
-def _start_file(file: str) -> list[str]:
-    first_line = _read_script(file).partition("\n")[0]
-    if "python" in first_line:
-        return ["python", escape(file)]
-    if first_line.endswith("sh") and not os.access(file, os.X_OK):  # a Dockerfile often makes it executable
-        return ["bash" if first_line.endswith("bash") else "sh", escape(file)]
+def _start_file(file: str, path: str, shell: str) -> list[str]:
+    """Return the words that start a file, which the program knows as `path`. `shell` is the image's."""
+    first_line = _read_script(file).partition("\n")[0].split()
+    interpreter, *options = [word for word in first_line if posixpath.basename(word) not in {"env", "-S"}] or [""]
+    name = posixpath.basename(interpreter)
+    if PYTHON_NAME.fullmatch(name):
+        return ["python", *options, escape(path)]
+    if name in SHELLS:
+        return [choose_shell(name, shell), *options, escape(path)]
     return [escape(file)]
 
 
@@ -151,38 +136,14 @@ def _read_script(file: str) -> str:
     return ""
 
 
-def _without_reloader(container: Container) -> Container:
-    """Return a Python container without its reloader, which needs a second process. No file changes during a run."""
-    environment = dict(container.environment)
-    launcher = _format_launch(container.words).partition(" ")[0]
-    words = [word for word in container.words if word not in _RELOADING_OPTIONS.get(launcher, ())]
-    if "runserver" in words and "--noreload" not in words:  # Django's
-        words.append("--noreload")
-    if environment.get("FLASK_DEBUG", "").lower() not in {"", "0", "false", "no"}:
-        environment["FLASK_DEBUG"] = "0"
-    changed = replace(container, words=tuple(words), environment=environment)
-    return changed.with_substitution("" if changed == container else "no reloader or debugger")
-
-
-def _format_launch(words: Sequence[str]) -> str:
-    """Return a Python command from its console script or module on."""
-    return " ".join(dropwhile({"python", "-u", "-B", "-m"}.__contains__, words))
-
-
 def _prepare_python(container: Container) -> Container:
     """Return a Python container, with its command behind a shell if only a real interpreter can follow it."""
     words = list(container.words)
-    settings = [f"{name}={value}" for name, value in container.environment.items()]
-    needs_interpreter = any(map(_DECISIVE_SETTING.match, settings)) or bool(_FORKING.match(_format_launch(words)))
-    if words[0] == "python":
-        target = next(dropwhile({"-u", "-B"}.__contains__, words[1:]), "-")
-        if not target.startswith("-"):
-            _require_script(target, container)
-            if not target.endswith(".py") and not PLACEHOLDER.match(target):  # only an absolute one needs no suffix
-                words[words.index(target, 1)] = resolve_path(container.workdir, target)
-        elif target != "-m":
-            needs_interpreter = True
-    if needs_interpreter:
+    if words[0] == "python" and (index := find_script_index(words)):
+        _require_script(words[index], container)
+        if not words[index].endswith(".py") and not PLACEHOLDER.match(words[index]):
+            words[index] = resolve_path(container.workdir, words[index])  # only an absolute one needs no suffix
+    if not fits_python_runtime(CommandLine.parse(words).words, container.environment):
         words = ["sh", "-c", 'exec "$@"', "sh", *words]
     return replace(container, words=tuple(words))
 
@@ -193,9 +154,10 @@ def _require_script(script: str, container: Container) -> None:
         raise ProgramMissing(f"no COPY or bind mount puts a file of the project at {path}")
 
 
-def _refuse_built_programs(words: Sequence[str], folders: Sequence[str], image: Image) -> None:
+def _refuse_built_programs(container: Container, folders: Sequence[str], image: Image) -> None:
     """Raise `ProgramMissing` if a shell would look on the `PATH` for a program that the Dockerfile builds."""
-    text = " ".join([shlex.join(words), *(_read_script(word) for word in words[:2] if word.startswith("/"))])
+    files = [container.locate(resolve_path(container.workdir, word)) or word for word in container.words]
+    text = " ".join([shlex.join(container.words), *(_read_script(file) for file in files if file.startswith("/"))])
     used = re.findall(r"[\w./-]+", text)
     for path in image.built:
         folder, name = posixpath.split(path)

@@ -14,8 +14,9 @@ from ...usercode.ownership import display_path
 from ..commands.containers import Container, Project
 from ..commands.description import STAND_IN_COMMAND
 from ..commands.node_names import node_for_service
-from .config import ServiceConfig, ask_compose, parse_services
+from .config import ServiceConfig, ask_compose, parse_internal_networks, parse_services
 from .dockerfiles import Image, read_image, repository_of
+from .networks import list_hidden_hosts, list_hosts
 from .refusals import check_host_names
 from .service import ServiceReader, read_ports
 from .stock import CannotRun
@@ -36,14 +37,15 @@ def read_project(
         UsageError: Compose cannot read the files, or services cannot run. The message lists each with its remedy.
     """
     overrides = {name: keys for name, keys in replace.items() if isinstance(keys, Mapping) and keys}
-    services = parse_services(ask_compose(files, overrides))
+    config = ask_compose(files, overrides)
+    services = parse_services(config)
     _require_services(files[0], services, {"replace": replace.keys() - set(stand_ins), "jobs": jobs})
     for key, command in (*images.items(), *replace.items()):
         if isinstance(command, str) and not command.strip():
             raise UsageError(f"the command for {key} is empty; name a program, or leave a service out with None")
     left_out = [name for name in services if name in replace and replace[name] is None and name not in stand_ins]
     running = {name: service for name, service in services.items() if name not in left_out and name not in stand_ins}
-    hosts = {name: _list_hosts(name, services) for name in (*services, *sorted(stand_ins)) if name not in left_out}
+    hosts = {name: list_hosts(name, services) for name in (*services, *sorted(stand_ins)) if name not in left_out}
     all_jobs = {*jobs, *_list_awaited_jobs(services)}
 
     containers = {name: _describe_stand_in(name, services, hosts[name]) for name in stand_ins}
@@ -78,6 +80,7 @@ def read_project(
         conditions = {other: each.get("condition") for other, each in service.get("depends_on", {}).items()}
         containers[name] = msgspec.structs.replace(
             container,
+            hidden_hosts=list_hidden_hosts(name, hosts, services, parse_internal_networks(config)),
             after=tuple(map(node_for_service, after)),
             after_started=tuple(node_for_service(each) for each in after if conditions.get(each) == "service_started"),
         )
@@ -93,9 +96,7 @@ def read_project(
     taken = {host for name, aliases in hosts.items() for host in (name, *aliases)}
     return Project(
         containers={node_for_service(name): containers[name] for name in hosts},
-        left_out={
-            host: name for name in left_out for host in (name, *_list_hosts(name, services)) if host not in taken
-        },
+        left_out={host: name for name in left_out for host in (name, *list_hosts(name, services)) if host not in taken},
     )
 
 
@@ -125,19 +126,6 @@ def _find_build(service: ServiceConfig, services: Mapping[str, ServiceConfig]) -
     image = service.get("image", "").removesuffix(":latest")
     builders = [each for each in services.values() if image and each.get("image", "").removesuffix(":latest") == image]
     return next((each["build"] for each in (service, *builders) if each.get("build")), None)
-
-
-def _list_hosts(name: str, services: Mapping[str, ServiceConfig]) -> tuple[str, ...]:
-    """Return the other names and the fixed addresses under which the services reach `name`."""
-    service = services.get(name, {})
-    hosts = [service.get("container_name"), service.get("hostname")]
-    if "hostname" in service and "domainname" in service:
-        hosts.append(f"{service['hostname']}.{service['domainname']}")
-    for network in filter(None, service.get("networks", {}).values()):
-        hosts += [*network.get("aliases", ()), network.get("ipv4_address")]
-    for other in services.values():
-        hosts += [link.partition(":")[2] for link in other.get("links", ()) if link.startswith(f"{name}:")]
-    return tuple(sorted({host for host in hosts if host and host not in {name, "localhost"}}))
 
 
 def _list_awaited_jobs(services: Mapping[str, ServiceConfig]) -> list[str]:

@@ -12,7 +12,7 @@ from .config import ServiceConfig
 HONORED_KEYS: Final = frozenset({
     "build", "command", "container_name", "depends_on", "deploy", "domainname", "entrypoint", "env_file", "environment",
     "expose", "extends", "healthcheck", "hostname", "image", "links", "networks", "ports", "profiles", "scale",
-    "volumes", "working_dir",
+    "stop_signal", "volumes", "working_dir",
 })  # fmt: skip
 
 HARMLESS_KEYS: Final = frozenset({
@@ -29,16 +29,13 @@ IGNORED_KEYS: Final = frozenset({
 """Limits and permissions. They can change what a program does, so the verdict names them."""
 
 
-def describe_ignored(service: ServiceConfig, others: Sequence[ServiceConfig]) -> str:
+def describe_ignored(service: ServiceConfig) -> str:
     """Return a phrase for the keys of a service that matter in Docker and have no effect here, or ""."""
     keys = {key for key in IGNORED_KEYS if service.get(key)}
     if service.get("deploy", {}).get("resources"):
         keys.add("deploy")
     if service.get("restart") == "no":
         keys.add("restart")
-    networks = set(service.get("networks", ()))
-    if networks and any(networks.isdisjoint(other.get("networks", networks)) for other in others):
-        keys.add("networks")
     return "no effect of " + ", ".join(f"`{key}`" for key in sorted(keys)) if keys else ""
 
 

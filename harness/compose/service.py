@@ -6,26 +6,30 @@ import os
 import posixpath
 import re
 import shlex
+import signal
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Final
 
 from msgspec.structs import replace
 
-from ..commands.containers import Container, HealthCheck
+from ..commands.console_scripts import SCRIPTS
+from ..commands.containers import Container, HealthCheck, Mount
 from .config import ServiceConfig
 from .dockerfiles import Image, repository_of
 from .health import read_health_check
 from .programs import ProgramMissing, escape, is_base_program, read_given_command, with_local_program
 from .refusals import check_keys, describe_ignored
-from .stock import CannotRun, as_stock, is_stock_image
+from .stock import CannotRun, as_stock, is_stock_image, with_variant_options
 from .volumes import read_mounts
-from .wrappers import SHELLS, unwrap
+from .wrappers import SHELLS, choose_shell, unwrap
 
 STOCK_BY_PROGRAM: Final = {"postgres": "postgres", "redis-server": "redis"}
 STOCK_SERVERS: Final = frozenset({"postgres", "redis-server", "redis-sentinel"})
+LOCAL_FOLDER: Final = re.compile(r"/(etc|home|opt|root|var)?$|/(usr(?!/src/)|s?bin|lib|tmp|proc|sys|dev)(/|$)")
+"""Matches the folders that an image must not hide, since the local programs need them."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,7 +70,7 @@ class ServiceReader:
             container = self._read_container(health)
         except CannotRun as error:
             return None, [*problems, str(error)]
-        return container.with_substitution(describe_ignored(self.config, self.others)), problems
+        return container.with_substitution(describe_ignored(self.config)), problems
 
     def _read_health(self) -> HealthCheck | None:
         check = self.config.get("healthcheck", {})
@@ -83,22 +87,25 @@ class ServiceReader:
         entrypoint, command = self._read_command()
         environment = {name: escape(value, self.nodes) for name, value in self._read_environment().items()}
         if self.given_command:
-            words = unwrap(read_given_command(self.given_command, self.folder), environment)
+            words, shell = unwrap(read_given_command(self.given_command, self.folder), environment).words, ""
         else:
-            words = unwrap([escape(word, self.nodes) for word in (*entrypoint, *command)], environment)
+            words, shell = unwrap([escape(word, self.nodes) for word in (*entrypoint, *command)], environment)
         container = Container(
             words=tuple(words),
             environment=environment,
             shown=_format_command([*entrypoint, *command]) or self._image_name,
             workdir=self.config.get("working_dir") or self.image.workdir,
-            mounts=(*self.image.copies, *read_mounts(self.config, self.others)),
+            mounts=self._read_mounts(),
             hosts=self.hosts,
+            host_name=self._host_name,
             ports=ports,
             health=health,
+            shell=self.image.local_shell,
+            stop_signal=_read_signal(self.config.get("stop_signal") or self.image.stop_signal),
             is_job=self.is_job,
         )
         try:
-            return self._choose_program(container)
+            container = self._choose_program(container)
         except ProgramMissing as error:
             program = "PROGRAM"
             if self.image.go_package:
@@ -107,6 +114,22 @@ class ServiceReader:
             raise CannotRun(
                 f'{error}; to run another program, give {by_image}replace={{"{self.name}": "COMMAND"}}'
             ) from error
+        if shell and choose_shell(shell, container.shell) == "sh" and not (container.is_stock or container.is_job):
+            return replace(container, stop_signal=0).with_substitution("no stop signal, which Debian's sh would keep")
+        return container
+
+    def _read_mounts(self) -> tuple[Mount, ...]:
+        mounts = read_mounts(self.config, self.others, self.image.copies)
+        bound = [each.target for each in mounts if each.is_bound]
+        visible = [path for path in self.image.folders if not any(map(PurePosixPath(path).is_relative_to, bound))]
+        # These come first, so that they hide nothing. A volume is only a folder, since all of a node's files survive.
+        paths = dict.fromkeys([*visible, *self.image.volumes])
+        folders = [Mount(path) for path in paths if not (LOCAL_FOLDER.match(path) or SCRIPTS.startswith(f"{path}/"))]
+        return *folders, *self.image.copies, *mounts
+
+    @property
+    def _host_name(self) -> str:
+        return str(self.config.get("hostname", self.name))
 
     @property
     def _image_name(self) -> str:
@@ -114,8 +137,7 @@ class ServiceReader:
 
     def _read_environment(self) -> dict[str, str]:
         """Return the variables. Compose has no value for one that it would pass on, but that the shell lacks."""
-        hostname = {"HOSTNAME": self.config["hostname"]} if "hostname" in self.config else {}
-        merged = {**hostname, **self.image.environment, **self.config.get("environment", {})}
+        merged = {"HOSTNAME": self._host_name, **self.image.environment, **self.config.get("environment", {})}
         return {name: value for name, value in merged.items() if value is not None}
 
     def _read_command(self) -> tuple[Sequence[str], Sequence[str]]:
@@ -139,10 +161,10 @@ class ServiceReader:
                 return as_stock(base, replace(container, substitution=f"the command `{self.given_command}`"))
         elif program in STOCK_BY_PROGRAM:  # the image is a variant of the official one
             container = replace(container, shown=base, substitution=f"`{program}` in place of {base}")
-            return as_stock(STOCK_BY_PROGRAM[program], container)
+            return as_stock(STOCK_BY_PROGRAM[program], with_variant_options(container))
         elif program:
             environment = dict(container.environment)
-            words = unwrap(read_given_command(program, self.folder), environment)
+            words = unwrap(read_given_command(program, self.folder), environment).words
             container = replace(
                 container,
                 words=(*words, *self._find_arguments(words, container.words)),
@@ -158,13 +180,10 @@ class ServiceReader:
         is_given = bool(self.given_command or program)
         container = with_local_program(container, self.image, is_given=is_given)
         container = container.with_substitution(self._compare_base(container, is_given=is_given))
-        for mount in container.mounts:
-            if not mount.source and self.image.locate(mount.target):  # Docker fills a new volume from the image
-                container = container.with_substitution(f"an empty {mount.target}")
         if self.image.has_run:
             container = container.with_substitution("local packages in place of its RUN steps")
-        if self.image.ignores_files:
-            container = container.with_substitution("no effect of .dockerignore")
+        if self.image.ignored:
+            container = container.with_substitution(f"no effect of {', '.join(dict.fromkeys(self.image.ignored))}")
         return container
 
     def _start_stock(self, container: Container) -> Container:
@@ -210,6 +229,14 @@ def read_ports(service: ServiceConfig) -> tuple[int, ...]:
         if match := re.fullmatch(r"(\d+)(?:-(\d+))?(?:/tcp)?", str(exposed)):
             ports += range(int(match[1]), int(match[2] or match[1]) + 1)
     return tuple(dict.fromkeys(ports))
+
+
+def _read_signal(text: str) -> int:
+    name = f"SIG{text.upper().removeprefix('SIG')}"
+    for each in signal.Signals:
+        if name == each.name or text == str(each.value):
+            return each.value
+    raise CannotRun(f"upheld does not know its stop signal {text}; set `stop_signal` to another one in `replace`")
 
 
 def _format_command(words: Sequence[str]) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import posixpath
 import re
+import shlex
 import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
@@ -26,6 +27,9 @@ DEBIAN_POSTGRES: Final = Path("/usr/lib/postgresql")
 SYSTEM_PATH: Final = "/usr/local/bin:/usr/bin:/bin"
 SETTING: Final = re.compile(r"""^[ \t]*([\w-]+)[ \t=]+["']?([^\s"'#]*)""", re.MULTILINE)
 """Matches the name and the first word of a setting in a configuration file of either server."""
+
+VARIANT_SETTING: Final = re.compile(r"(REDIS(?!CLI)|VALKEY(?!CLI)|KEYDB|POSTGRESQL)\w+")
+"""Matches the variables by which the entrypoint of a variant of a stock image may configure its server."""
 
 SYNCFS_SINCE: Final = 14
 """The first major version of PostgreSQL that can recover without a sync of each file, which is slow to simulate."""
@@ -55,7 +59,8 @@ def as_stock(image: str, container: Container) -> Container:
     major = _read_major(server)
     if str(major) != wanted:
         container = container.with_substitution(f"the local {server.name} {major} in place of {image}")
-    container = replace(container, environment={**container.environment, "PATH": f"{server.parent}:{SYSTEM_PATH}"})
+    environment = {**container.environment, "PATH": f"{server.parent}:{SYSTEM_PATH}"}
+    container = replace(container, environment=environment)
 
     words = container.words
     if not words or words[0].startswith("-") or words[0].endswith(".conf"):
@@ -76,6 +81,20 @@ def as_stock(image: str, container: Container) -> Container:
         f"its command runs {program}, but upheld starts {image} only with {server.name} and its options; "
         "give such a command in `replace`, or name the service in `jobs` if it runs once"
     )
+
+
+def with_variant_options(container: Container) -> Container:
+    """Return a variant of a stock image with the options that its variables hold, or raise `CannotRun`."""
+    settings = {name: value for name, value in container.environment.items() if VARIANT_SETTING.fullmatch(name)}
+    options = [settings.pop("REDIS_EXTRA_FLAGS", ""), settings.pop("VALKEY_EXTRA_FLAGS", "")]
+    if (arguments := settings.pop("REDIS_ARGS", "")) and not container.words:  # a command replaces their reader
+        options.append(arguments)
+    if settings:
+        raise CannotRun(
+            f"only its image knows what {', '.join(settings)} would do; "
+            "remove such variables in `replace`, and give the server's options as its `command`"
+        )
+    return replace(container, words=(*container.words, *shlex.split(" ".join(options))))
 
 
 def _find_server(name: str, major: str | None) -> Path:

@@ -24,6 +24,7 @@ initialize() {
 
     echo "$POSTGRES_PASSWORD" > /tmp/password
     eval 'initdb --no-sync --username "$POSTGRES_USER" --pwfile /tmp/password' "$POSTGRES_INITDB_ARGS" > /dev/null
+    rm /tmp/password
     echo "listen_addresses = '*'" >> "$PGDATA/postgresql.conf"
     method=${POSTGRES_HOST_AUTH_METHOD:-$(postgres -C password_encryption "$@")}
     echo "host all all all $method" >> "$PGDATA/pg_hba.conf"
@@ -62,7 +63,7 @@ fi
 rm -f "$PGDATA/postmaster.pid"
 postgres -k '' "$@" &
 # The image's stop signal is SIGINT. After SIGTERM, PostgreSQL would wait for its clients to leave.
-trap 'kill -INT $!' TERM
+trap 'kill -INT $!' TERM INT
 wait $! || wait $!
 """
 

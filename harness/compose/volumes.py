@@ -1,7 +1,7 @@
-"""Decides whether a mount is a part of the project, which nodes only read, or a volume of one node.
+"""Decides whether a mount starts with a part of the project or empty. Either way, it belongs to one node.
 
 Machines share no files. A volume that another service sees is therefore refused at once. A part of the project is often
-only source code, so a change to it is refused when a node makes one (`runtime.core.paths`).
+only source code, so it is refused only when a node looks for a file of another (`runtime.core.shared_mounts`).
 """
 
 from __future__ import annotations
@@ -10,11 +10,11 @@ import json
 import os
 import posixpath
 from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Any, TypeAlias
 
 from ...usercode.ownership import display_path
-from ..commands.containers import Mount
+from ..commands.containers import Container, Mount
 from .config import ServiceConfig
 from .stock import is_stock_image
 
@@ -22,15 +22,29 @@ Volume: TypeAlias = Mapping[str, Any]
 """An entry of a service's `volumes`."""
 
 
-def read_mounts(service: ServiceConfig, others: Sequence[ServiceConfig]) -> list[Mount]:
-    """Return the volumes and bind mounts of a service, outer ones first."""
+def read_mounts(service: ServiceConfig, others: Sequence[ServiceConfig], copies: Sequence[Mount]) -> list[Mount]:
+    """Return the volumes and bind mounts of a service, outer ones first. `copies` are those of its Dockerfile."""
     seen = [_locate(volume) for other in others for volume in other.get("volumes", ()) if volume.get("source")]
     mounts = []
-    for volume in service.get("volumes", ()):
+    for volume in sorted(service.get("volumes", ()), key=lambda each: posixpath.normpath(each["target"])):
         source = str(_locate(volume)) if _has_files(volume) else ""
-        is_shared = bool(source) and not volume.get("read_only") and any(map(Path(source).is_relative_to, seen))
-        mounts.append(Mount(posixpath.normpath(volume["target"]), source, is_shared))
-    return sorted(mounts, key=lambda mount: mount.target)
+        is_bound = bool(source)
+        overlaps = any(Path(source).is_relative_to(each) or each.is_relative_to(source) for each in seen)
+        is_shared = is_bound and overlaps and not volume.get("read_only")
+        target = posixpath.normpath(volume["target"])
+        mounts.append(Mount(target, source, is_shared, is_bound))
+        if volume["type"] == "volume" and not volume.get("volume", {}).get("nocopy"):
+            mounts += _fill_volume(target, copies)
+    return mounts
+
+
+def _fill_volume(target: str, copies: Sequence[Mount]) -> Iterator[Mount]:
+    """Yield the parts of an image that Docker puts into a new volume."""
+    for copy in copies:
+        if PurePosixPath(copy.target).is_relative_to(target):
+            yield copy
+        elif source := Container(mounts=(copy,)).locate(target):
+            yield Mount(target, source)
 
 
 def check_shared_volumes(services: Mapping[str, ServiceConfig]) -> Iterator[tuple[str, str]]:

@@ -85,6 +85,15 @@ UNREADY: Final = "unready"
 PENDING: Final = "pending"
 """The facts are the nodes of a compose project that have started and are not ready, whenever those change."""
 
+HEALTHY: Final = "healthy"
+"""The fact is a container that has passed its health check."""
+
+STARTED: Final = "started"
+"""A container has started its command, after any wait for other nodes."""
+
+HANDED_OVER: Final = "handed-over"
+"""A node's script has passed a command to the Python runtime."""
+
 FINISHED: Final = "finished"
 """A job has succeeded, in this run or in the preparation. Its node stays up without a process."""
 
@@ -135,11 +144,13 @@ class Exit(NamedTuple):
         site: As in `NodeError`.
         files: A hash of the names and contents in the node's folders.
         has_heard: Whether the process had received anything from another machine.
+        status: Its exit status, or None if it has none.
     """
 
     site: str
     files: int
     has_heard: bool
+    status: int | None
 
 
 def machine_of(operation: Operation) -> str:

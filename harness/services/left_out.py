@@ -1,4 +1,4 @@
-"""Finds the nodes that need a service which the user has left out of a compose project."""
+"""Finds the nodes that need a service which the user has left out of a compose project, or on another network."""
 
 from __future__ import annotations
 
@@ -11,6 +11,9 @@ from .localhost import LISTENED
 
 LOOKED_UP: Final = "looked-up"
 """The fact is a service that was left out, and that a node has tried to reach."""
+
+SEPARATED: Final = "separated"
+"""The fact is a host name that a node has tried to reach, and that is on none of its networks."""
 
 PROCEEDED: Final = "proceeded"
 """After such an attempt, the same process received data, or it was a job and succeeded."""
@@ -33,8 +36,14 @@ def find_stranded(diagnostics: Sequence[Note]) -> str:
 
 
 def describe_left_out(diagnostics: Sequence[Note]) -> str:
-    """Return a message about the left-out services that nodes have tried to reach, or "" if there are none."""
-    attempts = sorted({f"{note.node} tried to reach {note.facts[0]}" for note in diagnostics if note.kind == LOOKED_UP})
-    if not attempts:
-        return ""
-    return f"{' and '.join(attempts)}, which `replace` left out. If that is needed, keep it or give it a stand-in"
+    """Return a message about the services that nodes have tried to reach in vain, or "" if there are none."""
+    if attempts := _list_attempts(diagnostics, LOOKED_UP):
+        return f"{attempts}, which `replace` left out. If that is needed, keep it or give it a stand-in"
+    if attempts := _list_attempts(diagnostics, SEPARATED):
+        return f"{attempts}, which is on none of its networks. If that is needed, change its `networks`"
+    return ""
+
+
+def _list_attempts(diagnostics: Sequence[Note], kind: str) -> str:
+    attempts = {f"{note.node} tried to reach {note.facts[0]}" for note in diagnostics if note.kind == kind}
+    return " and ".join(sorted(attempts))

@@ -3,6 +3,7 @@
 import json
 import sys
 from pathlib import Path
+from signal import SIGINT, SIGTERM
 from unittest import mock
 
 import pytest
@@ -47,8 +48,10 @@ def bind(source, target, **keys):
     return {"type": "bind", "source": f"ROOT/{source}", "target": target, **keys}
 
 
-def read(root, services, **options):
-    config = json.dumps({"services": services}).replace("$", "$$").replace("ROOT", str(root))
+def read(root, services, networks=(), **options):
+    config = (
+        json.dumps({"services": services, "networks": dict(networks)}).replace("$", "$$").replace("ROOT", str(root))
+    )
     with mock.patch("upheld.harness.compose.reading.ask_compose", return_value=config):
         return read_project([root / "compose.yaml"], **DEFAULTS | options)
 
@@ -71,6 +74,11 @@ def format_words(root, container):
         pytest.param('CMD ["x"]\nFROM 0\nENTRYPOINT ["pytest"]', {}, "pytest", id="ENTRYPOINT resets inherited CMD"),
         pytest.param('ENTRYPOINT pytest -q\nCMD ["x"]', {}, "pytest|-q", id="shell form ignores CMD"),
         pytest.param('CMD ["uv", "run", "pytest", "-q"]', {}, "pytest|-q", id="package manager"),
+        pytest.param("CMD uv run --frozen --group web api.py -x", {}, "python|api.py|-x", id="options of uv"),
+        pytest.param("CMD uv -q run -m pytest", {}, "python|-m|pytest", id="module of uv"),
+        pytest.param("CMD gosu app pytest", {}, "pytest", id="another user"),
+        pytest.param('SHELL ["/bin/bash", "-c"]\nCMD a; b', {}, "bash|-c|a; b", id="SHELL"),
+        pytest.param("FROM python:3-alpine\nCMD a; b", {}, "bash|-c|a; b", id="the shell of Alpine"),
         pytest.param('CMD ["/sbin/tini", "-g", "--", "/opt/venv/bin/pytest"]', {}, "pytest", id="init"),
         pytest.param(
             'ENV A="b c"\nCMD exec pytest "$A" $A \'$A\' ${P:-80}', {}, "pytest|b c|b|c|$A|80", id="variables"
@@ -78,11 +86,9 @@ def format_words(root, container):
         pytest.param("CMD pytest $HOME", {}, "sh|-c|pytest $HOME", id="variable of the real container"),
         pytest.param("CMD pytest && pytest", {}, "sh|-c|pytest && pytest", id="two commands"),
         pytest.param("CMD pytest *.py", {}, "sh|-c|pytest *.py", id="pattern"),
-        pytest.param("CMD ./manage run", {}, "python|ROOT/src/manage|run", id="Python script"),
+        pytest.param("CMD ./manage run", {}, "python|/app/manage|run", id="Python script"),
         pytest.param("CMD python manage", {}, "python|/app/manage", id="script without a suffix"),
-        pytest.param(
-            "ENV PATH=/app:$PATH\nCMD start.sh", {}, "bash|ROOT/src/start.sh", id="script on the image's PATH"
-        ),
+        pytest.param("ENV PATH=/app:$PATH\nCMD start.sh", {}, "bash|/app/start.sh", id="script on the image's PATH"),
         pytest.param("CMD pytest\nRUN python <<EOF\nfrom a import b\nEOF", {}, "pytest", id="here-document"),
     ],
 )
@@ -122,12 +128,8 @@ def test_program_that_the_user_chooses(root, service, options, expected):
     [
         ("CMD python -O api.py", True),
         ("ENV PYTHONOPTIMIZE=1\nCMD python api.py", True),
-        ("CMD python -m gunicorn api:app", True),
-        ("CMD python -m celery -A api worker", True),
-        ("CMD python -m celery -A api worker --pool=solo", False),
-        ("CMD python -m uvicorn api:app --workers 12", True),
-        ("CMD python -m uvicorn api:app --workers 1", False),
-        ("CMD python api.py gunicorn", False),
+        ("CMD python -c pass", True),
+        ("CMD python -u -m gunicorn api:app", False),
     ],
 )
 def test_python_that_needs_a_real_interpreter_is_an_executable(root, lines, is_executable):
@@ -135,19 +137,65 @@ def test_python_that_needs_a_real_interpreter_is_an_executable(root, lines, is_e
 
 
 @pytest.mark.parametrize(
-    ("lines", "expected", "is_named"),
+    ("lines", "keys", "expected"),
     [
-        ("CMD python -m uvicorn api:app --reload", "python|-m|uvicorn|api:app", True),
-        ("CMD python -m flask --debug run", "python|-m|flask|run", True),
-        ("CMD python api.py runserver", "python|api.py|runserver|--noreload", True),
-        ("ENV FLASK_DEBUG=1\nCMD python api.py", "python|api.py", True),
-        ("CMD python api.py --reload --debug", "python|api.py|--reload|--debug", False),
+        pytest.param('CMD ["pytest"]', {}, SIGTERM, id="exec form"),
+        pytest.param("CMD pytest", {}, 0, id="shell form"),
+        pytest.param("CMD A=1 exec pytest", {}, SIGTERM, id="shell form with exec"),
+        pytest.param('SHELL ["/bin/bash", "-c"]\nCMD pytest', {}, SIGTERM, id="bash"),
+        pytest.param("FROM python:3-alpine\nCMD pytest", {}, SIGTERM, id="ash"),
+        pytest.param("", {"command": ["sh", "-c", "pytest"]}, 0, id="shell in the command"),
+        pytest.param('STOPSIGNAL 2\nCMD ["pytest"]', {}, SIGINT, id="STOPSIGNAL"),
+        pytest.param('STOPSIGNAL SIGABRT\nCMD ["pytest"]', {"stop_signal": "int"}, SIGINT, id="stop_signal"),
     ],
 )
-def test_a_reloader_is_turned_off_and_named(root, lines, expected, is_named):
-    container = read_one(root, built(PYTHON + lines))
-    assert (format_words(root, container), "no reloader" in container.substitution) == (expected, is_named)
-    assert container.environment.get("FLASK_DEBUG", "0") == "0"
+def test_stop_signal(root, lines, keys, expected):
+    assert read_one(root, built(PYTHON + lines, **keys)).stop_signal == expected
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ("ENV B=b\nENV X=${A:-${B}}", "b"),
+        ("ENV A=a B=b\nENV X=${A:-${B}}", "a"),
+        ("ENV X=${A:-${B:-c}}", "c"),
+        ("ENV A= B=b\nENV X=${A-d}${B:+e}", "e"),
+        ("ENV A=1 \\\n\n  X=2", "2"),
+    ],
+)
+def test_variables_of_a_dockerfile(root, lines, expected):
+    assert read_one(root, built(f"{PYTHON}{lines}\nCMD pytest")).environment["X"] == expected
+
+
+def test_folders_of_the_build(root):
+    lines = (
+        "ENV D=/vol\nRUN a && mkdir -p $D/media logs /usr/share/man /code; b\nVOLUME /app /data\nCOPY src/api.py /code"
+    )
+    container = read_one(root, built(f"{PYTHON}{lines}\nCMD pytest"))
+    assert [each.target for each in container.mounts if not each.source] == [
+        *("/vol/media", "/app/logs", "/code", "/app", "/data")
+    ]
+    assert container.locate("/code/api.py") == container.locate("/app/api.py") == str(root / "src/api.py")
+
+
+def test_a_variant_of_redis_keeps_its_options(root, monkeypatch):
+    monkeypatch.setattr("upheld.harness.compose.service.as_stock", lambda _, container: container)
+    images = {"valkey/valkey": "redis-server"}
+    service = {"image": "valkey/valkey", "environment": {"VALKEY_EXTRA_FLAGS": "--save '' --appendonly yes"}}
+    assert read_one(root, service, images=images).words == ("--save", "", "--appendonly", "yes")
+    with pytest.raises(UsageError, match="REDIS_AOF_ENABLED"):
+        read_one(root, service | {"environment": {"REDIS_AOF_ENABLED": "no"}}, images=images)
+
+
+def test_networks_hide_services_and_aliases(root):
+    services = {
+        "api": built(networks={"front": {"aliases": ["www"]}, "back": None}),
+        "db": built(networks={"back": None}),
+        "proxy": built(networks={"front": None}),
+    }
+    project = read(root, services, networks={"back": {"internal": True}}, stand_ins=["pay.test"])
+    hidden = {name: each.hidden_hosts for name, each in project.containers.items()}
+    assert hidden == {"api": (), "db": ("pay.test", "proxy", "www"), "proxy": ("db",), "pay.test": ()}
 
 
 @pytest.mark.parametrize(
@@ -181,7 +229,7 @@ def test_stages_arguments_and_copies(root):
     service = built(dockerfile, {"target": "app", "args": {"MODE": "fast"}}, environment={"UNSET": None})
     container = read_one(root, service)
     assert container.workdir == "/srv"
-    assert container.environment == {"MODE": "fast", "PYTHONFAULTHANDLER": "1"}
+    assert container.environment == {"HOSTNAME": "api", "MODE": "fast", "PYTHONFAULTHANDLER": "1"}
     assert [mount.target for mount in container.mounts] == ["/srv/lib/api.py", "/code/api.py", "/srv/manage"]
     assert container.substitution.endswith("in place of 3.1")
 
@@ -228,6 +276,10 @@ def test_health_check(root, test, expected):
         pytest.param(built(build={"target": "absent"}), "no stage absent", id="missing stage"),
         pytest.param({"build": {"context": "ROOT"}}, "cannot read", id="missing Dockerfile"),
         pytest.param(built("FROM redis\nRUN a"), "changes redis with RUN", id="changed stock image"),
+        pytest.param(built(PYTHON + "ENV A=${B#x}"), "cannot expand ${B#x}", id="unknown modifier"),
+        pytest.param(built(PYTHON + "INCLUDE x"), "instruction INCLUDE", id="unknown instruction"),
+        pytest.param(built(PYTHON + "CMD uv run --env-file a pytest"), "program uv", id="variables from uv"),
+        pytest.param(built(stop_signal="SIGX"), "stop signal SIGX", id="unknown signal"),
         pytest.param(built(tmpfs=["/uploads"]), '{"tmpfs": None}', id="tmpfs"),
         pytest.param(built(volumes=[{"type": "tmpfs", "target": "/a"}]), "empty its tmpfs", id="tmpfs as a volume"),
         pytest.param(built(secrets=[{"source": "a"}]), '{"secrets": None}', id="secrets"),
@@ -283,16 +335,21 @@ def test_a_folder_is_shared_if_another_service_would_see_new_files_in_it(root):
     assert [(each.mounts[-1].is_shared, each.after_started) for each in containers] == [
         (True, ("b",)),
         (False, ()),
-        (False, ()),
+        (True, ()),
     ]
 
 
 def test_the_verdict_names_what_the_build_would_have_done(root):
     (root / ".dockerignore").touch()
-    service = built(PYTHON + "COPY old /seed\nRUN make\nCMD a; b", volumes=[{"type": "volume", "target": "/seed"}])
+    service = built(PYTHON + "ADD a.tar /seed\nRUN make\nUSER app\nCMD a; b")
     substitution = read_one(root, service).substitution
-    expected = "its shell", "RUN steps", ".dockerignore", "an empty /seed"
+    expected = "its shell", "RUN steps", ".dockerignore", "the ADD to /seed", "USER"
     assert [each for each in expected if each not in substitution] == []
+
+
+def test_a_volume_starts_with_the_files_of_the_image(root):
+    service = built(PYTHON + "COPY old /seed\nCMD pytest", volumes=[{"type": "volume", "target": "/seed"}])
+    assert read_one(root, service).locate("/seed/rows.db") == str(root / "old/rows.db")
 
 
 def test_project(root):
@@ -314,7 +371,11 @@ def test_project(root):
     assert project.left_out == {"proxy": "proxy", "edge": "proxy"}
     api, migrate, pay, worker, _ = project.containers.values()
     assert (api.hosts, api.ports, api.after) == (("backend", "www"), (81,), ("migrate",))
-    assert api.mounts == (Mount("/app", str(root / "src")), Mount("/data"), Mount("/seed", str(root / "old")))
+    assert api.mounts == (
+        Mount("/app", str(root / "src")),
+        Mount("/data"),
+        Mount("/seed", str(root / "old"), is_bound=True),
+    )
     assert migrate.is_job
     assert (pay.words, pay.ports) == (STAND_IN_COMMAND, (80, 443, 7000, 7001))
     assert (worker.words, worker.after) == (api.words, ("api",))
@@ -342,7 +403,7 @@ def test_keys_that_matter_only_in_docker_are_named(root):
         "worker": built(),
     }
     assert [each.substitution for each in read(root, services).containers.values()] == [
-        "no effect of `mem_limit`, `networks`, `read_only`, `restart`",
+        "no effect of `mem_limit`, `read_only`, `restart`",
         "",
-        "no effect of `networks`",
+        "",
     ]

@@ -90,6 +90,7 @@ PARTLY_POSIX = re.compile(r"_?(errno|mmap|os|select|signal|socket|time)\.\w+")
 ON_WINDOWS = {
     *(f"errno.{name}" for name in ("EACCES", "EDQUOT", "EMFILE", "ENFILE", "ENOMEM", "ENOSPC", "ENXIO", "EOPNOTSUPP")),
     *(f"os.{name}" for name in ("_exit", "close", "dup", "lseek", "strerror", "write")),
+    "signal.SIGTERM",
 }
 """The members of those modules that are known to exist there. Add others after a look at Python's documentation."""
 

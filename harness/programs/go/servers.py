@@ -6,14 +6,11 @@ of all that it depends on. Only the standard library is overlaid, so a dependenc
 
 from __future__ import annotations
 
-import os
 import re
-import shutil
 import sys
 import threading
-import time
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from hashlib import blake2b
 from itertools import count
 from pathlib import Path
@@ -23,6 +20,7 @@ from ....histories.errors import UsageError
 from ....histories.text import counted, escape
 from ....usercode.ownership import display_path
 from ....usercode.sources import read_source
+from ..cache import cache_folder, mark_used, store
 from .build import GoBuildError, build_hosted, read_go_variables
 from .overlay import SERVER
 from .package import GoPackage
@@ -34,9 +32,6 @@ VARIABLES: Final = ("GOVERSION", "GOOS", "GOARCH", "GOAMD64", "GOARM64", "GOEXPE
 
 
 PROGRESS_INTERVAL_S: Final = 15
-
-UNUSED_MAX_S: Final = 5 * 24 * 3600
-"""Executables that were not used for this long are removed, as in Go's own cache."""
 
 
 class ServerBuild(NamedTuple):
@@ -106,11 +101,10 @@ def _build_server(package: GoPackage) -> ServerBuild:
         [(name, sources[str(path)]) for name, path in files.items()],
         [path.read_bytes() for path in sorted(Path(__file__).parent.glob("*.*"))],
     )
-    executable = _cache_folder() / blake2b(repr(inputs).encode(), digest_size=16).hexdigest()
+    executable = cache_folder("go-servers") / blake2b(repr(inputs).encode(), digest_size=16).hexdigest()
     if not executable.is_file():
         _store(_compile(package, sources, len(listed)), executable)
-    with suppress(OSError):  # the cache may be read-only
-        os.utime(executable)
+    mark_used(executable)
 
     modules = {each["Module"]["Path"] for each in listed if _is_users(each)}
     return ServerBuild(executable, sources, tuple(sorted(modules)), system_calls)
@@ -149,25 +143,13 @@ def _compile(package: GoPackage, sources: Mapping[str, bytes], packages: int) ->
     return executable
 
 
-def _cache_folder() -> Path:
-    return Path(os.getenv("XDG_CACHE_HOME") or Path.home() / ".cache").absolute() / "upheld" / "go-servers"
-
-
 def _store(built: Path, executable: Path) -> None:
-    """Move an executable into the cache, where other processes see all of it or nothing."""
     try:
-        executable.parent.mkdir(parents=True, exist_ok=True)
-        partial = executable.with_suffix(f".{os.getpid()}")
-        shutil.move(built, partial)
-        partial.replace(executable)
+        store(built, executable)
     except OSError as error:
         raise UsageError(
             f"cannot store the build in {executable.parent}: {error.strerror}; set XDG_CACHE_HOME to another folder"
         ) from error
-    for each in executable.parent.iterdir():
-        with suppress(OSError):  # another process has removed it
-            if each.stat().st_mtime < time.time() - UNUSED_MAX_S:
-                each.unlink()
 
 
 def _read_system_calls(settings: Mapping[str, str]) -> dict[int, str]:

@@ -17,6 +17,7 @@ from typing import Final, NoReturn
 from ....histories.errors import UsageError
 from ....usercode.ownership import display_path
 from ...commands.description import CommandLine
+from ...compose.wrappers import SHELLS
 from ...platform_support import Feature, require_platform
 from ..versions import digest_file, identify_code, stamp_of
 from . import stub
@@ -33,6 +34,7 @@ class Executable:
         path: Where it was found. Links are not resolved, since a program may depend on its name.
         files: The digests of the program, of its interpreters if it is a script, and of the linked libraries.
         is_installed: Whether it belongs to the computer, and not to the user's project.
+        is_shell: Whether it may be a shell, or a script for one.
     """
 
     def __init__(self, command: CommandLine, here: Path) -> None:
@@ -42,6 +44,7 @@ class Executable:
         is_elsewhere = Path(name).is_absolute() and not self.path.is_relative_to(here)
         self.is_installed = command.is_python or "/" not in name or is_elsewhere
         programs = _follow_scripts(self.path, name)
+        self.is_shell = any(each.name in {*SHELLS, "env"} for each in programs)
         files = [*programs, *_list_libraries(programs[-1], command)]
         self._stamps = {file: stamp_of(file) for file in files}
         self.files = {file: digest_file(file) for file in files}

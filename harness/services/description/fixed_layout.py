@@ -20,6 +20,10 @@ from .layout import Layout
 HERE: Final = "/here"
 EXECUTABLE: Final = "/server"
 
+NESTED_HERE: Final = "/here.up.up.up/here.up.up/here.up/here"
+"""Another name for `HERE`, for a script that finds its parents by removing the ends of its own path."""
+
+NESTING: Final = re.compile(rf"^({HERE}(\.up)+)+(?={HERE}(\.up)*(/|$))")
 PARENT: Final = re.compile(rf"(?<![\w./-]){HERE}((?:/\.\.)+)(?![\w.-])")
 FIXED_PARENT: Final = re.compile(rf"^{HERE}((?:\.up)+)(?=/|$)")
 
@@ -30,8 +34,8 @@ def with_fixed_parents(text: str) -> str:
 
 
 def without_fixed_parents(path: str) -> str:
-    """Undo `with_fixed_parents` for one path."""
-    return FIXED_PARENT.sub(lambda match: HERE + match[1].replace(".up", "/.."), path)
+    """Undo `with_fixed_parents` for one path, which may also begin with a part of `NESTED_HERE`."""
+    return FIXED_PARENT.sub(lambda match: HERE + match[1].replace(".up", "/.."), NESTING.sub("", path))
 
 
 def fixed_folder(node: str, nodes: Sequence[str]) -> str:

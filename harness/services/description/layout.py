@@ -11,21 +11,19 @@ import shlex
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property, partial
-from itertools import count, dropwhile
+from itertools import count
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from ....histories.errors import UsageError
 from ...commands.addresses import ALL_PORTS, LOOPBACK, parse_addresses, ports_by_node
 from ...commands.console_scripts import is_console_script
 from ...commands.description import ClusterDescription, CommandLine
+from ...commands.interpreter import skip_options
 from ...commands.placeholders import FIRST_PORT, Placeholders
 from ...commands.server import Server
 from ..machine import OUTPUT_SUFFIX, address_of
 from .image import Image
-
-IGNORED_OPTIONS: Final = frozenset({"-u", "-B"})
-"""The interpreter's options that do not change what a program does."""
 
 
 class PythonProgram(NamedTuple):
@@ -43,7 +41,10 @@ class Launch(NamedTuple):
         program: The fields of a `PythonProgram`.
         files: The texts of its initial files.
         owners: As in `Layout`.
-        places, sharing: For a container, the results of `Image.list_places` and `Image.list_sharing`.
+        places: For a container, the result of `Image.list_places`.
+        stand_ins: The nodes that are functions.
+        folder: For a container, its real working folder.
+        exported: For a command of a script, the variables that the script has set.
     """
 
     program: tuple[str, Sequence[str], bool]
@@ -53,12 +54,14 @@ class Launch(NamedTuple):
     owners: dict[tuple[str, int], str]
     here: str
     places: dict[str, str]
-    sharing: dict[str, str]
+    stand_ins: list[str]
+    folder: str = ""
+    exported: Sequence[str] = ()
 
 
 def read_program(command: CommandLine) -> PythonProgram:
     """Return the Python program that a command runs, or raise `UsageError` if the simulator cannot run it."""
-    match list(dropwhile(IGNORED_OPTIONS.__contains__, command.words[1:])):
+    match skip_options(command.words):
         case ["-m", module, *arguments]:
             return PythonProgram(module, arguments, is_module=True)
         case [script, *arguments] if script.endswith(".py") or script.startswith("/"):
@@ -82,7 +85,7 @@ def _in_image(launch: Launch, image: Image, folder: str) -> Launch:
         environment={name: image.rewrite(value, folder) for name, value in launch.environment.items()},
         python_path=[_place_folder(image, each, folder) for each in entries],
         places=image.list_places(folder),
-        sharing=image.list_sharing(folder),
+        folder=image.place(image.workdir, folder),
     )
 
 
@@ -127,11 +130,11 @@ class Layout(Placeholders):
             self.servers = {node: self._server(node) for node in nodes}
             self.commands = {node: cluster.command_line(self.servers[node]) for node in nodes}
 
-    def describe_launch(self, node: str, root: Path, image: Image | None = None) -> Launch:
-        """Return how a Python node starts, if the machines have their folders in `root`."""
+    def describe_launch(self, node: str, root: Path, image: Image | None, command: CommandLine | None = None) -> Launch:
+        """Return how a node starts its own Python command or another, if the machines have their folders in `root`."""
         cluster = self._cluster
         layout = Layout(cluster, self._addresses, list(self.servers), root)
-        command = layout.commands[node]
+        command = command or layout.commands[node]
         target, arguments, is_module = read_program(command)
         launch = Launch(
             program=(target, arguments, is_module),
@@ -141,7 +144,7 @@ class Layout(Placeholders):
             owners=layout.owners,
             here=str(cluster.here),
             places={},
-            sharing={},
+            stand_ins=list(cluster.stand_ins),
         )
         return _in_image(launch, image, layout.folder(node)) if image else launch
 
@@ -153,7 +156,7 @@ class Layout(Placeholders):
         """
         declared: defaultdict[str, set[int]] = defaultdict(set)
         for (_, port), node in parse_addresses(self._addresses, self.servers).items():
-            if not self._knows_port(node):
+            if not self.knows_port(node):
                 declared[node].add(port)
         return {node: declared[node] or {self.port(node)} for node in self.servers}
 
@@ -190,13 +193,14 @@ class Layout(Placeholders):
             return set()
         public = set()
         for (_, port), node in self.owners.items():
-            is_local = self.owners.get((LOOPBACK, port)) == node or (port == ALL_PORTS and self._knows_port(node))
+            is_local = self.owners.get((LOOPBACK, port)) == node or (port == ALL_PORTS and self.knows_port(node))
             texts = [self._cluster.format_command(node), *self._cluster.files.values()]
             if not is_local and any("{host}" in text for text in texts):
                 public.add(node)
         return public
 
-    def _knows_port(self, node: str) -> bool:
+    def knows_port(self, node: str) -> bool:
+        """Return whether the program of a node can know its `{port}`."""
         command = self.commands[node]
         texts = [*command.words, *command.environment.values(), *self._cluster.files_of(self.servers[node]).values()]
         return self._cluster.port is not None or str(self.port(node)) in re.findall(r"\d+", " ".join(texts))

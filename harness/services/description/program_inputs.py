@@ -63,6 +63,9 @@ def record_modules(command: CommandLine, cluster: ClusterDescription, image: Ima
     else:
         mounted = image.locate(program.target) if image else None
         script = Path(mounted or cluster.here / program.target).resolve()
+        if script.suffix != ".py" and script.is_file():  # no module has such a name
+            record_input(script, named_by=started_by)
+            return
         origin = str(script)
         folders.insert(0, str(script.parent))
     if not record_program(origin, folders, started_by=started_by):

@@ -34,7 +34,7 @@ from .contents import Contents
 from .damage import Damage
 from .handles import MEMORY_FOLDER, read_handle
 from .tears import fills_hole, tear_pages
-from .tree import C_SYNC_TABLE, HOME, TEMPORARY, Tail, Tree, replace_folder, scan
+from .tree import C_SYNC_TABLE, HOME, TEMPORARY, UNLINKED, Tail, Tree, replace_folder, scan
 
 MEMORY_FREE_MIN_BYTES: Final = 1 << 30
 
@@ -196,6 +196,29 @@ class Folder:
                 path.mkdir()
                 path.chmod(0o755)
             self._names[name] = path.lstat().st_mode, None, target
+
+    def copy_on_write(self, place: str, source: str) -> None:
+        """Replace the links from `provide` that lead from `place` to `source`, and `place` itself, with copies.
+
+        The names are not durable yet, but a power loss would only bring back the links.
+        """
+        for path in reversed([Path(place), *Path(place).parents]):
+            if not (path.is_relative_to(self._root) and path.is_symlink()):
+                continue
+            target = path.readlink()
+            if target / Path(place).relative_to(path) != Path(source):  # it is the program's own link
+                return
+            path.unlink()
+            if target.is_dir():
+                path.mkdir()
+                for name in {each.name for each in target.iterdir()} - UNLINKED:
+                    (path / name).symlink_to(target / name)
+            elif target.is_file():
+                file = _File(partial(Contents.read, target))
+                file.data.write(path)
+                self._files[path.stat().st_ino] = file
+            if path.exists():
+                path.chmod(0o755 if os.access(target, os.X_OK) else 0o644)
 
     def _scan_own(self) -> Tree:
         """Return the names without those from `provide` that are unchanged, and lead to no others."""
@@ -371,14 +394,23 @@ class Folder:
             self.complete_sync()
         self.is_dirty = True
 
+    def change_process(self, *, identifies_files: bool) -> None:
+        """Let another process follow without a restart. It may sync files that the previous one has not reported."""
+        self.outlive_process()
+        if identifies_files:
+            self._identify_all(scan(str(self._root)))
+
+    def _identify_all(self, tree: Tree) -> None:
+        for path, (mode, inode, _) in tree.items():
+            if stat.S_ISREG(mode):
+                self.identify(inode, read_handle(path), os.lstat(path).st_mtime_ns)
+
     def lose_power(self, out: Any) -> None:
         """Drop what was not synced. `out` is the simulator's incarnation, whose process must have ended."""
         tree = scan(str(self._root))
         if self._follows_c_code:
             self._has_invisible_syncs |= any(self._c_sync_table.read_bytes())
-            for path, (mode, inode, _) in tree.items():
-                if stat.S_ISREG(mode):
-                    self.identify(inode, read_handle(path), os.lstat(path).st_mtime_ns)
+            self._identify_all(tree)
         names = self._resolve(tree)
         if self._has_invisible_syncs or self._has_unknown_file(names) or self._has_unknown_file(self._names):
             is_optional = out.kernel.settings.get(OPTIONAL_POWER_LOSS)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from os import readlink, scandir
 from typing import Final, TypeAlias
@@ -13,6 +13,16 @@ TEMPORARY: Final = ".tmp"
 
 IMAGE: Final = ".image"
 """The same for the folder in which a container has the paths outside its working folder; see `image`."""
+
+ROOT_DESCRIPTOR: Final = 895
+FIXED_ROOT: Final = f"/proc/self/fd/{ROOT_DESCRIPTOR}"
+"""The path by which a container's Python reaches the folder of the run.
+
+The real one differs in each run, and programs put paths into their data, as in an ETag or an error page.
+"""
+
+UNLINKED: Final = frozenset({"__pycache__", ".pytest_cache", ".hypothesis", ".git", ".gitignore", ".gitkeep", ".keep"})
+"""The names of a project that no container has. They come and go, or only keep an empty folder in Git."""
 
 C_SYNC_TABLE: Final = ".syncs"
 """The suffix that turns the parent of those folders into the file of a table; see `runtime.guards.c_syncs`."""
@@ -47,3 +57,11 @@ def replace_folder(path: str, replacements: Iterable[tuple[str, str]]) -> str:
         if f"{path}/".startswith(f"{folder}/"):
             return replacement + path.removeprefix(folder)
     return path
+
+
+def replace_innermost(path: str, replacements: Mapping[str, str]) -> str:
+    """Return the path with the replacement for the innermost of these folders that contains it. There may be many."""
+    folder = path if replacements else ""
+    while folder and folder not in replacements:
+        folder = folder.rpartition("/")[0]
+    return replacements[folder] + path.removeprefix(folder) if folder else path

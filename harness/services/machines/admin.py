@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from ....impl.node import Context
 from ...commands.containers import Container
-from ..diagnostics import PENDING, UNREADY
+from ..diagnostics import HEALTHY, PENDING, UNREADY
 from ..processes.start_watch import STARTING, report_wait
 from .nodes import CurrentRun
 from .startup import POLL_NS, CommandNode
@@ -28,7 +28,7 @@ class Admin(CommandNode):
         self.effects.update(
             awaits_nodes=lambda: self.out.set_timer(HEALTH_POLL, 0),
             unhealthy=self._symptoms.__setitem__,
-            healthy=lambda node: self._current_run().passed.add(node),  # noqa: PLW0108  # the run begins later
+            healthy=self._note_healthy,
             ready=self._release,
             not_ready=self._hold,
             setup_failed=self._on_setup_failed,
@@ -69,6 +69,10 @@ class Admin(CommandNode):
         else:
             self._symptoms[node] = "it has not answered yet"
             self.deliver(("opened", node))
+
+    def _note_healthy(self, node: str) -> None:
+        self._current_run().passed.add(node)
+        self.diagnose(HEALTHY, node)
 
     def _hold_for_closed(self) -> bool:
         """Record why the cluster is not ready, and return whether that is because of a node."""

@@ -37,6 +37,7 @@ class FileEffects:
             "instant_sync": folder.sync_at_once,
             "identified": folder.identify,
             "truncated": folder.track_truncation,
+            "copy_on_write": folder.copy_on_write,
             "dirty_sync": self._on_dirty_sync,
             "sync": self._sync_in_background,
             "file_change": self._on_file_change,

@@ -18,6 +18,7 @@ from typing import Any, ClassVar, Final, TypeAlias
 from ....histories.trace import UNSYNCED
 from ....impl.node import Context
 from ....specs.model import Model
+from ...commands.containers import Project
 from ...commands.description import ClusterDescription
 from ...plan import Interpreter, Plan
 from ...plan_listeners import report_folder
@@ -33,12 +34,13 @@ from ..processes.handles import ForkServer
 from ..versions import version_changes
 from .admin import Admin
 from .clients import ServiceClient, SuiteClient
+from .handover import HandingNode
 from .nodes import ServiceNode
 from .observer import Observer
 from .programs import Programs
 from .run import ServiceRun
 from .shared_values import SharingClient, SharingCommandClient
-from .startup import CommandClient, CommandNode, CommandRun, SuiteCommandClient
+from .startup import CommandClient, CommandRun, SuiteCommandClient
 
 if sys.platform == "linux":
     import resource
@@ -72,6 +74,7 @@ class ServiceHost:
     Attributes:
         reference: The location, as `origin:NAME`, of an object with `start`, `connect`, `perform` and `definite`.
         warm_up: Runs a fixed plan with the given interpreter. A new fork server imports the libraries that it uses.
+            If it is None, the server keeps doing so, which suits a single run.
         prepared_for: Returns the folders from which the nodes of a plan start, or None if they start empty.
         cancel: Whether an async client is cancelled after a timeout, and not replaced.
         model: The model, which says whose results are mere acknowledgements.
@@ -87,7 +90,7 @@ class ServiceHost:
     """
 
     reference: str
-    warm_up: Callable[[Interpreter], object]
+    warm_up: Callable[[Interpreter], object] | None
     prepared_for: Callable[[Plan], PreparedFolders | None] = lambda _: None
     cancel: bool = True
     model: Model[Any] | None = None
@@ -102,7 +105,7 @@ class ServiceHost:
     is_service: ClassVar[bool] = True
 
     def node(self, context: Context) -> ServiceNode:
-        node = CommandNode if self.described else ServiceNode
+        node = HandingNode if self.described else ServiceNode
         return node(context, current_run)
 
     def admin(self, context: Context) -> Admin:
@@ -132,6 +135,10 @@ class ServiceHost:
     def cluster(self) -> ClusterDescription | None:
         """The commands, or None if a function starts the nodes."""
         return cluster_of(self.described) if self.described else None
+
+    @property
+    def project(self) -> Project | None:
+        return self.cluster.project if self.cluster else None
 
     @property
     def here(self) -> Path:
@@ -201,11 +208,11 @@ class ServiceHost:
             if key not in servers:
                 if len(servers) == SERVERS_MAX:
                     servers.pop(next(iter(servers))).close()
-                project = self.cluster.project if self.cluster else None
-                servers[key] = ForkServer(self.reference, python.hash_seed, project)
-                self.warm_up(python)
-                servers[key].end_warm_up()
-                self.packages.update(servers[key].packages)
+                servers[key] = ForkServer(self.reference, python.hash_seed, self.project)
+                if self.warm_up:
+                    self.warm_up(python)
+                    servers[key].end_warm_up()
+                    self.packages.update(servers[key].packages)
             server = servers[key]
             yield server
             while server.user_files:

@@ -73,8 +73,8 @@ WAKE: Final = "wake"
 NETWORK_EFFECTS: Final = frozenset({"listen", "listened", "connect", "udp"})
 """The effects after which other machines can influence a process."""
 
-PAUSING_EFFECTS: Final = frozenset({"file_change", "statement"})
-"""The effects after which a process stops, so that a fault can begin before it does anything else."""
+PAUSING_EFFECTS: Final = frozenset({"file_change", "statement", "copy_on_write"})
+"""The effects after which a process stops, so that a fault can begin or a file be copied before it goes on."""
 
 EXITS: Final = frozenset({"ProcessExit", "SystemExit", "KeyboardInterrupt", "CancelledError", "SIGTERM"})
 """The ways in which a program ends on purpose after SIGTERM. A handler often cancels the main task."""
@@ -114,7 +114,7 @@ class ServiceNode:
         self.debug: DebugSession | None = None
         self._wake_ns: int | None = None
         self._woken_ns = self._heard_ns = 0
-        self._has_heard_peer = False
+        self._heard_peers: set[str] = set()
         self._is_isolated = True
         self._is_ahead = False  # whether the process has run past traffic that is not yet applied
         self.transport = Transport(self)
@@ -159,10 +159,16 @@ class ServiceNode:
             self._record_run_notes(run)
         run.machines[self.name] = self
         self._add_effects(run)
-        boot = self._build_boot(run)
+        self._run_process(self._start_process)
+
+    def _run_process(self, start: Callable[[Boot], MachineProcess]) -> None:
+        """Start a process, and let it run until it waits."""
+        boot = self._build_boot(self._current_run())
+        if self._output:
+            self._output.collect(is_last=True)
         self._attach_output(boot)
         self._attach_debugger(boot)
-        self.process = self._start_process(boot)
+        self.process = start(boot)
         self._apply_reply(self.process, boot.now_ns)
 
     def _inherit(self, previous: ServiceNode) -> None:
@@ -262,8 +268,8 @@ class ServiceNode:
         assert isinstance(message, Segment)
         self.out, self._heard_ns = out, out.kernel.now  # a client may not have started yet
         self.has_received_data |= bool(message.data)
-        if not self._has_heard_peer and message.data and self._is_peer(sender):
-            self._has_heard_peer = True
+        if sender not in self._heard_peers and message.data and self._is_peer(sender):
+            self._heard_peers.add(sender)
             self.diagnose(HEARD_PEER, sender)
         if self._orphans and self._orphans.transport.has_connection(message.connection):
             self._orphans.transport.on_segment(sender, message)
@@ -280,13 +286,16 @@ class ServiceNode:
             self.transport.on_timer(name)
 
     def _send_sigterm(self) -> None:
+        self._note_sigterm()
+        self.deliver((TERMINATE,))
+
+    def _note_sigterm(self) -> None:
         machine = self.out.endpoint
         assert isinstance(machine, Machine)
         machine.on_sigterm()
         self.record_stacks("sigterm")
         if self.process is None and machine.has_sigterm:  # it still waits for its turn to start
             machine.exit()
-        self.deliver((TERMINATE,))
 
     @property
     def _has_sigterm(self) -> bool:
@@ -374,6 +383,11 @@ class ServiceNode:
             self._output.collect(is_last=True)
         return 0 if process is None else process.kill()
 
+    def abandon_process(self) -> None:
+        """Let go of the process, because the fork server is about to end."""
+        if self.process is not None:
+            self.process.abandon()
+
     def transport_of(self, machine: str) -> Transport:
         return self._current_run().machines[machine].transport
 
@@ -396,6 +410,8 @@ class ServiceNode:
             events = [("recount",)] if self.is_starting else []
             if effects[-1][0] == "statement" and self.out.kernel.is_healed:
                 events.append(("mute_statements",))
+            if effects[-1][0] == "copy_on_write":
+                events = [("copied",)]
             with suppress(ConnectionError):  # the missing reply reports the exit
                 channel.send(process.descriptor, (now_ns, self._read_wall_ns(), events))
             effects, wake_ns = self._apply_effects(process)
@@ -474,7 +490,7 @@ class ServiceNode:
         if (watch := START_WATCH.get()) and self.name in self.context.peers:
             watch.add_exit(self.name, f"{error.type}: {error.message}")
             files = hash(tuple(self.folder.save(0, Path())))
-            self.diagnose(EXITED, *Exit(error.site, files, has_heard=self._heard_ns > 0))
+            self.diagnose(EXITED, *Exit(error.site, files, has_heard=self._heard_ns > 0, status=self.exit_status))
         raise self._reported(error)
 
     def _reported(self, error: NodeError) -> ReportedError:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -14,6 +15,7 @@ from ....usercode.sources import record_imports
 from ...commands.console_scripts import is_console_script
 from ...commands.description import ClusterDescription, CommandLine
 from ...commands.go_run import GoProgram, read_go_run
+from ...commands.interpreter import find_script_index
 from ...platform_support import Feature, require_platform
 from ...programs.go.package import GoPackage
 from ...programs.go.servers import ServerBuild, build_server
@@ -21,16 +23,21 @@ from ..description.definition import Service, node_names, role_of
 from ..description.executables import LINKER_VARIABLES, Executable, Executables
 from ..description.fixed_layout import FixedLayout
 from ..description.image import Image
-from ..description.layout import Layout, read_program
+from ..description.layout import Launch, Layout, read_program
 from ..description.program_inputs import list_named_files, record_inputs, record_modules
-from ..processes.executable_process import ExecutableProcess, executable_command
+from ..processes.executable_process import PYTHON_VARIABLES, ExecutableProcess, executable_command
 from ..processes.go_process import GoMachineProcess, go_command
 from ..processes.handles import MachineProcess
 from ..runtime.core.link import Boot
 from ..versions import BESIDE_DESCRIPTION
+from .handover import HandedCommand, HandingNode
 from .startup import CommandNode, CommandRun, NodeRecord, Runtime
 
 HARMLESS_VARIABLES: Final = frozenset({"PYTHONPATH", "PYTHONUNBUFFERED", "PYTHONDONTWRITEBYTECODE"})
+
+EXECUTABLE_VARIABLES: Final = frozenset({*PYTHON_VARIABLES, "PYTHONHASHSEED", "HOME", "TMPDIR", "PATH"})
+SCRIPT_VARIABLES: Final = frozenset({"PWD", "OLDPWD", "SHLVL", "_"})
+"""The variables that every executable gets, and those that a shell sets for itself."""
 
 
 class Programs:
@@ -38,6 +45,7 @@ class Programs:
 
     def __init__(self) -> None:
         self.executables = Executables()
+        self._interpreters = Executables()  # found only if a run needs one, so they are in no description
         self._builds: dict[GoPackage, ServerBuild] = {}
         self._images: dict[str, Image] = {}
 
@@ -46,7 +54,8 @@ class Programs:
         records = {}
         for node, command in layout.commands.items():
             runtime = self._runtime_of(node, command, cluster)
-            records[node] = NodeRecord(command, fixed[node], runtime, role_of(service, node))
+            alternative = None if service.invariant else self._alternative_to(runtime, node, cluster)
+            records[node] = NodeRecord(command, fixed[node], runtime, role_of(service, node), alternative)
         return records
 
     def record(self, service: Service, cluster: ClusterDescription) -> None:
@@ -62,7 +71,9 @@ class Programs:
 
     def _runtime_of(self, node: str, command: CommandLine, cluster: ClusterDescription) -> Runtime:
         container = cluster.container_of(node)
-        image = self._images.setdefault(node, Image(container)) if container else None
+        if container and node not in self._images and node not in cluster.stand_ins:
+            self._images[node] = Image(container)
+        image = self._images.get(node)
         match cluster.runtime_of(node, command):
             case "python":
                 return _PythonRuntime(image)
@@ -70,6 +81,14 @@ class Programs:
                 return _GoRuntime(self._builds, image)
             case "executable":
                 return _ExecutableRuntime(self.executables, image)
+
+    def _alternative_to(self, runtime: Runtime, node: str, cluster: ClusterDescription) -> Runtime | None:
+        container = cluster.container_of(node)
+        if container is None or container.is_stock or node in cluster.stand_ins or cluster.is_named_executable(node):
+            return None
+        if isinstance(runtime, _PythonRuntime):
+            return _ExecutableRuntime(self._interpreters, self._images[node])
+        return _PythonRuntime(self._images[node]) if isinstance(runtime, _ExecutableRuntime) else None
 
 
 def list_rewritten_paths(service: Service, cluster: ClusterDescription) -> dict[str, list[str]]:
@@ -87,7 +106,6 @@ def list_rewritten_paths(service: Service, cluster: ClusterDescription) -> dict[
 
 class _PythonRuntime:
     server_kind = ""
-    is_prepared_gracefully = False
 
     def __init__(self, image: Image | None) -> None:
         self._image = image
@@ -100,15 +118,34 @@ class _PythonRuntime:
         record_modules(command, cluster, self._image)
         record_inputs(cluster, [*read_program(command).arguments, *command.environment.values()], self._image)
 
-    def start(self, _: NodeRecord, node: CommandNode, run: CommandRun, boot: Boot, /) -> MachineProcess:
-        _provide_files(node, self._image)
-        boot.launch = tuple(run.layout.describe_launch(node.name, run.root, self._image))
+    def start(self, record: NodeRecord, node: CommandNode, run: CommandRun, boot: Boot, /) -> MachineProcess:
+        _provide_files(node, self._image, boot)
+        if isinstance(node, HandingNode) and node.handed:
+            launch = self._describe_handed(node.handed, record.command.environment, node, run)
+        else:
+            launch = run.layout.describe_launch(node.name, run.root, self._image)
+        boot.launch = tuple(launch)
+        boot.may_decline = record.alternative is not None
         return MachineProcess(run.server, boot)
+
+    def _describe_handed(
+        self, handed: HandedCommand, declared: Mapping[str, str], node: CommandNode, run: CommandRun
+    ) -> Launch:
+        """Return the launch of a script's command. `declared` has the variables with which the script has started."""
+        variables, words = handed.line.environment, list(handed.line.words)
+        if index := find_script_index(words):
+            words[index] = os.path.normpath(os.path.join(handed.folder, words[index]))  # noqa: PTH118  # it keeps `..`
+        environment = {name: value for name, value in variables.items() if name not in SCRIPT_VARIABLES}
+        launch = run.layout.describe_launch(node.name, run.root, self._image, CommandLine(environment, words))
+        exported = [name for name in environment if name not in declared and name not in EXECUTABLE_VARIABLES]
+        for name, value in environment.items():
+            if name not in EXECUTABLE_VARIABLES and str(run.root) in value:
+                node.out.note("approximated", f"in {node.name}, Python got the node's own path in {name}")
+        return launch._replace(folder=handed.folder, exported=exported)
 
 
 class _GoRuntime:
     server_kind = "a Go server"
-    is_prepared_gracefully = False
 
     def __init__(self, builds: dict[GoPackage, ServerBuild], image: Image | None) -> None:
         self._builds = builds
@@ -124,7 +161,7 @@ class _GoRuntime:
 
     def start(self, record: NodeRecord, node: CommandNode, run: CommandRun, boot: Boot, /) -> MachineProcess:
         node.folder.sees_all_syncs = True
-        _provide_files(node, self._image)
+        _provide_files(node, self._image, boot)
         program = read_go_run(record.command.words, run.cluster.here)
         command = go_command(record.fixed_command, program, run.cluster, node.folder.path, run.plan)
         return GoMachineProcess(run.server, boot, self._build(program), command)
@@ -139,7 +176,6 @@ class _GoRuntime:
 
 class _ExecutableRuntime:
     server_kind = "an executable"
-    is_prepared_gracefully = True
 
     def __init__(self, executables: Executables, image: Image | None) -> None:
         self._executables = executables
@@ -162,13 +198,14 @@ class _ExecutableRuntime:
                 self._executables.add_input(file)
 
     def start(self, record: NodeRecord, node: CommandNode, run: CommandRun, boot: Boot, /) -> MachineProcess:
-        if node.debug and node.debug.stop and node.debug.stop.machine == node.name:
+        boot.hands_over = isinstance(record.alternative, _PythonRuntime)
+        if node.debug and node.debug.stop and node.debug.stop.machine == node.name and not boot.hands_over:
             raise UsageError(f"pdb cannot stop in the executable of {node.name}; `upheld show` lists its output")
         node.folder.sees_all_syncs = True
         node.effects["calls"] = partial(node.diagnose, CALL_CHECKSUM)
         executable = self._executables.of(record.command, run.cluster.here)
         node.effects["loaded"] = partial(_note_loaded, node, executable, run.cluster.here, self._image)
-        _provide_files(node, self._image)
+        _provide_files(node, self._image, boot)
         folder = node.folder.path
         command = executable_command(record.fixed_command, executable, run.cluster, folder, run.plan, self._image)
         return ExecutableProcess(run.server, boot, executable, command, self._list_sources(run.cluster))
@@ -179,8 +216,9 @@ class _ExecutableRuntime:
         return [str(cluster.here), *filter(None, mounted)]
 
 
-def _provide_files(node: CommandNode, image: Image | None) -> None:
+def _provide_files(node: CommandNode, image: Image | None, boot: Boot) -> None:
     if image:
+        boot.image = image.entries
         folder = str(node.folder.path)
         node.folder.provide({image.place(path, folder): source for path, source in image.entries.items()})
 

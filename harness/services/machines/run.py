@@ -32,6 +32,8 @@ class ProcessOwner(Protocol):
 
     def end_process(self) -> int: ...
 
+    def abandon_process(self) -> None: ...
+
 
 @dataclass
 class SharedValue:
@@ -92,8 +94,7 @@ class ServiceRun[Node: ProcessOwner]:
 
     def abandon_processes(self) -> None:
         for machine in self.machines.values():
-            if machine.process is not None:
-                machine.process.abandon()
+            machine.abandon_process()
 
     def awaited_counts(self, node: str) -> dict[str, int]:
         """Return for each event the last occurrence at this machine that a fault may wait for."""

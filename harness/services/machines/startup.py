@@ -25,13 +25,15 @@ from ...commands.containers import Container
 from ...commands.description import ClusterDescription, CommandLine
 from ..channel import Entry
 from ..description.definition import Role
+from ..description.image import Image
 from ..description.layout import Layout, read_program
-from ..diagnostics import ATTEMPTED, FINISHED, describe_errors
-from ..left_out import LOOKED_UP, PROCEEDED, describe_left_out, vacant_addresses
+from ..diagnostics import ATTEMPTED, FINISHED, STARTED, describe_errors
+from ..left_out import LOOKED_UP, PROCEEDED, SEPARATED, describe_left_out, vacant_addresses
 from ..localhost import LISTENED
 from ..observed import PrintedLine
 from ..processes.handles import MachineProcess
 from ..processes.output import format_failure, quote_lines
+from ..processes.start_watch import START_WATCH
 from ..runtime.core.link import Boot
 from ..segments import Segment
 from .clients import ServiceClient, SuiteClient
@@ -41,17 +43,23 @@ from .run import ServiceRun
 POLL: Final = "startup"
 POLL_NS: Final = 10 * MS
 
+FAILED_CHILDREN_MAX: Final = 3
+
 NOT_READY: Final = "the servers are not ready"
 """The start of the error of an operation that was not sent."""
 
 
 class NodeRecord(NamedTuple):
-    """What a node is. `fixed_command` is its command with the paths of a `FixedLayout`."""
+    """What a node is. `fixed_command` is its command with the paths of a `FixedLayout`.
+
+    `alternative` is the runtime to which a container can move its Python commands, or None; see `handover`.
+    """
 
     command: CommandLine
     fixed_command: CommandLine
     runtime: Runtime
     role: Role
+    alternative: Runtime | None = None
 
 
 class Runtime(Protocol):
@@ -59,11 +67,9 @@ class Runtime(Protocol):
 
     Attributes:
         server_kind: Their name in messages if they run in a process of their own, or "".
-        is_prepared_gracefully: Whether a preparation ends them with SIGTERM.
     """
 
     server_kind: str
-    is_prepared_gracefully: bool
 
     def record(self, command: CommandLine, cluster: ClusterDescription) -> None:
         """Add a program and the files that it is given to the digests, or raise `UsageError` if it cannot run."""
@@ -93,9 +99,12 @@ class CommandRun(ServiceRun[ServiceNode]):
         """Tell it what all commands set, since it may be the first to import a package that another node uses."""
         super().request_import_reports(boot)
         commands = [each.command for each in self.records.values() if not each.runtime.server_kind]
+        scripts = [each.command for each in self.records.values() if each.runtime.server_kind and each.alternative]
         folders = sorted({folder for command in commands for folder in self.cluster.python_path(command)})
-        boot.command_variables = sorted({name for command in commands for name in command.environment})
-        boot.commands_have_arguments = any(read_program(command).arguments for command in commands)
+        boot.command_variables = sorted({name for command in (*commands, *scripts) for name in command.environment})
+        if self.cluster.project:  # its containers have the same one, apart from folders of their own
+            boot.command_variables = [name for name in boot.command_variables if name != "PATH"]
+        boot.commands_have_arguments = bool(scripts) or any(read_program(command).arguments for command in commands)
         boot.shadowed_modules = [
             name
             for folder in folders
@@ -103,10 +112,17 @@ class CommandRun(ServiceRun[ServiceNode]):
             if PathFinder.find_spec(name, [folder]) != PathFinder.find_spec(name)
         ]
 
+    def list_mounts(self) -> dict[str, list[tuple[str, str, bool]]]:
+        """Return the value of `Boot.mounts`."""
+        containers = self.cluster.project.containers if self.cluster.project else {}
+        if not any(mount.is_shared for each in containers.values() for mount in each.mounts):
+            return {}
+        return {node: Image(each).list_mounts(str(self.root / node / node)) for node, each in containers.items()}
+
     def is_ready(self, node: str) -> bool:
         """Return whether the nodes after this one may start."""
         container = self.cluster.container_of(node)
-        is_target = self.records[node].role.is_target
+        is_target = self.records[node].role.is_target or self._may_get_setup(node)
         if container is None:
             return node in self.opened or not (is_target or node in self.cluster.stand_ins)
         if container.is_job or container.health:
@@ -114,6 +130,12 @@ class CommandRun(ServiceRun[ServiceNode]):
         # A worker may share its declaration with a server, and never open the port.
         is_needed = is_target or any(node in self.list_awaited(other) for other in self.records)
         return node in (self.opened if container.ports and is_needed else self.started_ns)
+
+    def _may_get_setup(self, node: str) -> bool:
+        """Return whether `setup` may contact a node of a service that has no targets, since it has no client."""
+        if self.cluster.setup is None or any(each.role.is_target for each in self.records.values()):
+            return False
+        return self.cluster.project is not None or self.layout.knows_port(node)
 
     def may_start(self, node: str) -> bool:
         """Return whether the nodes that this one depends on have got far enough. A database must always answer."""
@@ -153,7 +175,8 @@ class CommandNode(ServiceNode):
         self._missed: set[str] = set()  # the left-out services that this process has tried to reach
         self._has_proceeded = False
         self._job_output: list[PrintedLine] = []
-        self.effects["unlisten"] = self._stop_listening
+        self._failed_children = 0
+        self.effects.update(unlisten=self._stop_listening, child_failed=self._count_failed_child)
 
     @property
     def _container(self) -> Container | None:
@@ -190,6 +213,9 @@ class CommandNode(ServiceNode):
                 self._missed.add(service)
                 super().diagnose(LOOKED_UP, service)
             return
+        if kind == ATTEMPTED and self._container and facts[0].lower() in self._container.hidden_hosts:
+            super().diagnose(SEPARATED, facts[0])
+            return
         super().diagnose(kind, *facts)
         if kind != LISTENED:
             return
@@ -210,9 +236,20 @@ class CommandNode(ServiceNode):
                 return project.left_out[name]
         return ""
 
+    def _count_failed_child(self, how: str) -> None:
+        """Refuse a container whose launcher would replace its failing workers until the time for the start is over."""
+        is_closed = self._container and self._container.ports and self.name not in self._current_run().opened
+        if is_closed and START_WATCH.get():
+            self._failed_children += 1
+            if self._failed_children == FAILED_CHILDREN_MAX:
+                self._refuse(f"its child processes keep exiting without faults, with {how}")
+
     def _stop_listening(self, port: int) -> None:
         """Close a port. If it has only just opened, the server was testing whether it is free, and is not up yet."""
         del self.transport.listeners[port]
+        self._forget_port(port)
+
+    def _forget_port(self, port: int) -> None:
         self._open_ports.discard(port)
         is_brief = self._opened_ns is not None and self.out.kernel.now - self._opened_ns < POLL_NS
         if is_brief and not self._has_opened_ports():
@@ -238,9 +275,27 @@ class CommandNode(ServiceNode):
             for path, digest in run.prepared.loaded_code.items():  # such as `initdb`, which no later run starts
                 self.diagnose(LOADED_CODE, path, digest)
 
+    def _build_boot(self, run: ServiceRun[ServiceNode]) -> Boot:
+        boot = super()._build_boot(run)
+        if container := self._container:
+            boot.mounts = self._current_run().list_mounts()
+            boot.host_name = container.host_name
+            boot.hidden_hosts = container.hidden_hosts
+            boot.shell = container.shell
+            boot.stop_signal = container.stop_signal
+        return boot
+
+    def _send_sigterm(self) -> None:
+        if self._container and not self._container.stop_signal:
+            self._note_sigterm()
+        else:
+            super()._send_sigterm()
+
     def _start_process(self, boot: Boot) -> MachineProcess:
         run = self._current_run()
         record = run.records.get(self.name)
+        if self._container:
+            self.diagnose(STARTED)
         if record and boot.is_traced and not self._is_restarted:
             self.out.kernel.transport(self.name, COMMAND, run.cluster.format_command(self.name))
         return record.runtime.start(record, self, run, boot) if record else super()._start_process(boot)

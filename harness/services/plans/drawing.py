@@ -59,7 +59,7 @@ def measure(planner: Planner, request: PlanRequest) -> Measured:
     styles = [style, request.outline.style if request.outline else ""]
     clusters = [draw_cluster(request, each) for each in dict.fromkeys(styles)]
     measurements = [(cluster, planner.measure(cluster)) for cluster in clusters]
-    steps = None if request.trial_run is None else planner.list_steps(clusters[0])
+    steps = None if request.trial_run is None else planner.list_steps(clusters[0], request)
     return Measured(measurements, calibration, steps)
 
 
@@ -69,7 +69,7 @@ def probe(planner: Planner, request: PlanRequest, check: CheckProbe) -> ClusterM
     cluster = draw_cluster(request, "")
     measurement = planner.measure(cluster, check)
     if measurement.is_complete and request.style is None:  # a campaign with all styles may have trials
-        planner.list_steps(cluster, check)
+        planner.list_steps(cluster, request, check)
     return measurement
 
 

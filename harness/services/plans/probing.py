@@ -33,7 +33,16 @@ from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run, run_plan
 from ...system import System
-from ..diagnostics import describe_errors, describe_missing_call, describe_unreachable, describe_waiting, is_unanswered
+from ..diagnostics import (
+    EXITED,
+    PENDING,
+    Exit,
+    describe_errors,
+    describe_missing_call,
+    describe_unreachable,
+    describe_waiting,
+    is_unanswered,
+)
 from ..localhost import LISTENED
 from ..machines.host import ServiceHost
 from ..machines.transport import splits_writes
@@ -41,7 +50,15 @@ from ..processes.output import format_failure, quote_first_process
 from ..processes.start_watch import report_wait, watching_start
 from .polling import PolledRun, ending_at, run_until
 from .samples import with_numbered_arguments, with_unique_values
-from .start_failures import find_down, find_isolated_down, find_stuck, find_unready, have_others_tried, latest_time_ns
+from .start_failures import (
+    find_down,
+    find_isolated_down,
+    find_stuck,
+    find_unready,
+    have_others_tried,
+    have_workers_settled,
+    latest_time_ns,
+)
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
@@ -64,12 +81,13 @@ DOWNTIME_NS: Final = 100 * MS
 CALM_SCALES: Final = 8
 """The length of the run that looks for misdialed peers, in time scales. It is about that of the longest usual run."""
 
-CRASH_ADVICE: Final = "Check its command, settings and files. If it must be restarted for longer, set `time_scale`"
-USUAL_ADVICE: Final = "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`"
+USUAL_ADVICE: Final = "Check `start`, `perform` and `actions`"
 COMMAND_ADVICE: Final = (
     "Check the command and the client, and list what it supports in `actions`. If the program has fixed ports, set "
-    "`port`. If it needs longer to start, set `time_scale`"
+    "`port`"
 )
+PROJECT_ADVICE: Final = "Check the client and the service's variables, and list what it supports in `actions`"
+LONGER_ADVICE: Final = "If it needs longer to start, set `time_scale`"
 SPLIT_ADVICE: Final = (
     "It works if no TCP write arrives in two parts. One read may return part of a message, so read until it is complete. "
     "To look for other bugs first, set `split_writes=False`"
@@ -259,7 +277,7 @@ class Probe:
         # Every node gets every sample, which shows who accepts writes, and whether the others return them.
         write = next(each for each in _succeeded(evidence) if each.action == self.samples[0].action)
         tried = sum(each.invocation >= write.invocation for each in evidence.history.operations)
-        return tried >= len(self.targets) * len(self.samples)
+        return tried >= len(self.targets) * len(self.samples) and have_workers_settled(evidence)
 
     def _is_over_or_suspect(self, evidence: Evidence) -> bool:
         return self._is_startup_over(evidence) or bool(_find_suspect(evidence))
@@ -279,7 +297,7 @@ class Probe:
     def _may_have_asked_too_early(self, evidence: Evidence) -> bool:
         """Return whether the requests of a start that failed may be its cause. If not, a new start would repeat it."""
         operations = evidence.history.operations
-        if not operations or find_isolated_down(evidence):
+        if not operations or find_isolated_down(evidence) or self.host.project:  # a project waits until it is ready
             return False
         if self._failing_actions(evidence):
             return True
@@ -348,6 +366,15 @@ class Probe:
         ((error, _),) = Counter(str(each.error) for each in failed).most_common(1)
         return [f"The most common error: {error}", *describe_waiting(failed[-1], evidence)]
 
+    def _may_need_longer(self, run: Run) -> bool:
+        """Return whether a service has only been silent, and has shown no other reason why it does not work."""
+        evidence = run.evidence
+        unready, reason = find_unready(evidence)
+        if run.errors or "`setup` raised" in reason:
+            return False
+        failed = [each for each in evidence.history.operations if each.action in self._failing_actions(evidence)]
+        return bool(unready or reason) or all(is_unanswered(each, evidence.diagnostics) for each in failed[-1:])
+
     def _explain(self, run: Run) -> str:
         evidence = run.evidence
         actions = self._failing_actions(evidence)
@@ -360,11 +387,13 @@ class Probe:
             problem = f"{join_all(actions)} never succeeded"
         elif down:
             problem = f"{join_all(down)} {'keeps' if len(down) == 1 else 'keep'} crashing"
-            advice = CRASH_ADVICE
+            advice = advise_on_exit(down[0], run)
         elif why_unready:
             problem = f"{unready or 'the cluster'} never became ready"
         else:
             problem = f"{join_all(actions)} never succeeded"
+        if not down and self._may_need_longer(run):
+            advice += f". {LONGER_ADVICE}"
         waited_s = round(min(run.plan.phases.final_ns, run.ended_ns) / SECOND, 1)
         lines = [f"{problem} without faults" + (f", even {waited_s:g} s after the start" if waited_s >= 1 else "")]
         if why_unready and not down:
@@ -385,6 +414,15 @@ class Probe:
         if blamed or self.quotes_output:
             output = self._quote_output(run, blamed[0] if blamed else self.targets[0], unsplit)
         return format_failure(lines, output, advice)
+
+
+def advise_on_exit(node: str, run: Run) -> str:
+    """Return the advice for a node that keeps exiting in a run without faults."""
+    diagnostics = run.evidence.diagnostics
+    exits: list[Any] = [note.facts for note in diagnostics if (note.node, note.kind) == (node, EXITED)]
+    if any(note.kind == PENDING for note in diagnostics) and exits and Exit(*exits[-1]).status == 0:
+        return "It exits with status 0. If it only has to run once, name it in `jobs`"
+    return "Check its command, settings and files"
 
 
 def _choose_quoted(evidence: Evidence) -> str:

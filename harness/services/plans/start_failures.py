@@ -4,12 +4,25 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator
+from itertools import groupby
 from typing import Any, Final, NamedTuple
 
 from ....histories.event import Kind
 from ....histories.evidence import Evidence
 from ....impl.node import SECOND
-from ..diagnostics import EXITED, HEARD_PEER, ISOLATED_EXIT, MISSING_CALL, PENDING, UNREADY, Exit
+from ..diagnostics import (
+    EXITED,
+    FINISHED,
+    HANDED_OVER,
+    HEALTHY,
+    HEARD_PEER,
+    ISOLATED_EXIT,
+    MISSING_CALL,
+    PENDING,
+    STARTED,
+    UNREADY,
+    Exit,
+)
 from ..left_out import find_stranded
 from ..localhost import LISTENED
 
@@ -21,6 +34,9 @@ START_SPREAD_NS: Final = SECOND // 5
 
 REPEATING_MIN_NS: Final = 4 * SECOND
 """A node that hears from no other machine may exit in the same way for this long after the others are ready."""
+
+CONTAINER_EXITS: Final = 3
+"""The exits of a container at one place after which it is stuck, if no other service is still starting."""
 
 
 class _Process(NamedTuple):
@@ -43,6 +59,17 @@ def latest_time_ns(evidence: Evidence) -> int:
 def have_others_tried(evidence: Evidence) -> bool:
     """Return whether the nodes that start together with the first one that raised have had time to fail too."""
     return latest_time_ns(evidence) >= evidence.raised[0][0] + START_SPREAD_NS
+
+
+def have_workers_settled(evidence: Evidence, down: Collection[str] = ()) -> bool:
+    """Return whether each container without a port has had the time to fail, since nothing else would notice that."""
+    diagnostics = evidence.diagnostics
+    if not any(note.kind == PENDING for note in diagnostics):
+        return True
+    others = {note.node for note in diagnostics if note.kind in {LISTENED, FINISHED}}
+    workers = set(evidence.trace.nodes).difference(others, down)
+    starts_ns = [note.time for note in diagnostics if note.kind in {STARTED, HANDED_OVER} and note.node in workers]
+    return all(latest_time_ns(evidence) >= each + SETTLING_MAX_NS for each in starts_ns)
 
 
 def find_down(evidence: Evidence) -> list[str]:
@@ -79,6 +106,8 @@ def find_stuck(evidence: Evidence, patience_ns: int) -> str:
     `patience_ns` is the least time for which it must do so, in case it waits for a timeout.
     """
     served = {each.node for each in evidence.history.operations if each.outcome is Kind.OK}
+    if any(note.kind == PENDING for note in evidence.diagnostics):
+        return _find_stuck_container(evidence, served, patience_ns)
     dependent: dict[str, list[_Process]] = {}
     for node in find_down(evidence):
         repeated = _list_repeated_exits(evidence, node)
@@ -102,6 +131,36 @@ def find_stuck(evidence: Evidence, patience_ns: int) -> str:
     since_ns = max(ready_ns, *(repeated[0].ended_ns for repeated in dependent.values()))
     until_ns = min(repeated[-1].ended_ns for repeated in dependent.values())
     return next(iter(dependent)) if until_ns - since_ns >= max(patience_ns, REPEATING_MIN_NS) else ""
+
+
+def _find_stuck_container(evidence: Evidence, served: Collection[str | None], patience_ns: int) -> str:
+    """Return a node of a compose project that keeps exiting at one place although the others are ready, or "".
+
+    A peer that has passed its health check no longer refuses, so talking to it is no reason to wait.
+    """
+    down = [node for node in find_down(evidence) if node not in served]
+    ready_ns = _find_others_ready_ns(evidence, down) if down else None
+    healthy = {note.facts[0] for note in evidence.diagnostics if note.kind == HEALTHY}
+    for node in down:
+        peers = {note.facts[0] for note in evidence.diagnostics if (note.node, note.kind) == (node, HEARD_PEER)}
+        repeated = _list_exits_at_one_site(evidence, node)
+        if all(each.is_isolated for each in repeated):
+            wait_ns = patience_ns
+        elif ready_ns is not None and (not repeated[-1].exit.has_heard or (peers and peers <= healthy)):
+            repeated = [each for each in repeated if each.ended_ns >= ready_ns]
+            # A worker counts as ready at once, but may still be migrating the database.
+            wait_ns = patience_ns if have_workers_settled(evidence, down) else max(patience_ns, REPEATING_MIN_NS)
+        else:
+            continue
+        if len(repeated) >= CONTAINER_EXITS and repeated[-1].ended_ns - repeated[0].ended_ns >= wait_ns:
+            return node
+    return ""
+
+
+def _list_exits_at_one_site(evidence: Evidence, node: str) -> list[_Process]:
+    """Return the node's latest processes that all ended at the same place."""
+    groups = [list(group) for _, group in groupby(_list_exited(evidence, node), lambda each: each.exit.site)]
+    return groups[-1] if groups else []
 
 
 def _list_repeated_exits(evidence: Evidence, node: str) -> list[_Process]:

@@ -105,6 +105,7 @@ class StepList(NamedTuple):
         gap: Why it has none or why they are not all, or "".
         unlisted: The requests that get no trial: changes when idle, and those that differ between calls.
         expiry: For an action and its rival, what goes wrong if the time of long stalls passes between their calls.
+        is_whole: False until the probes of `rivals` have added to it.
     """
 
     actions: Mapping[str, Action] = {}
@@ -112,6 +113,7 @@ class StepList(NamedTuple):
     gap: str = ""
     unlisted: Sequence[str] = ()
     expiry: Mapping[tuple[str, str], str] = {}
+    is_whole: bool = True
 
 
 def with_own_key(sample: PlannedOperation, number: int) -> PlannedOperation:

@@ -56,7 +56,7 @@ class SuitePlanner(Planner):
         self._sampled = next(iter(variant.workloads.values()))
 
     @override
-    def list_steps(self, cluster: Cluster, check: CheckProbe | None = None) -> None:
+    def list_steps(self, cluster: Cluster, request: PlanRequest, check: CheckProbe | None = None) -> None:
         """Return None, because a suite has no trials."""
 
     @override

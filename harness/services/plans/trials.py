@@ -64,16 +64,24 @@ class Trial(NamedTuple):
 
 def list_trials(service: Service, found: StepList, profile: str) -> list[tuple[Trial, ...]]:
     """Return for each run the trials that these faults allow. Those that most often reveal a bug come first."""
+    runs = list(batched(_list_allowed(service, found, profile), TRIALS_PER_RUN, strict=False))
+    # Long stalls get runs of their own, so that they age nothing that another fault has left.
+    stalls = list(batched(list_long_stalls(service, found, profile), TRIALS_PER_RUN, strict=False))
+    return [*runs[:1], *stalls[:1], *runs[1:], *stalls[1:]]  # a short campaign has both kinds
+
+
+def fills_first_run(service: Service, found: StepList, profile: str) -> bool:
+    """Return whether the first run is the same with the steps that contention adds, whose trials come last."""
+    return len(_list_allowed(service, found, profile)) >= TRIALS_PER_RUN
+
+
+def _list_allowed(service: Service, found: StepList, profile: str) -> list[Trial]:
     allowed = list_step_faults(fault_kinds(service, profile), profile)
-    trials = [
+    return [
         each
         for each in _rank_trials(service, found)
         if each.fault in allowed and (REPLY_HELD in allowed or not each.step.held_step)
     ]
-    runs = list(batched(trials, TRIALS_PER_RUN, strict=False))
-    # Long stalls get runs of their own, so that they age nothing that another fault has left.
-    stalls = list(batched(list_long_stalls(service, found, profile), TRIALS_PER_RUN, strict=False))
-    return [*runs[:1], *stalls[:1], *runs[1:], *stalls[1:]]  # a short campaign has both kinds
 
 
 def list_long_stalls(service: Service, found: StepList, profile: str) -> list[Trial]:

@@ -11,18 +11,19 @@ from typing import Final
 
 from ....usercode.search_path import user_search_path
 from ...campaigns.toolchain import traps_cpuid
+from ...commands.console_scripts import LOCAL_PATH
 from ...commands.description import ClusterDescription, CommandLine
+from ...commands.interpreter import PYTHON_NAME
 from ...plan import Plan
 from ..description import stub
 from ..description.executables import Executable
-from ..description.fixed_layout import HERE, fixed_folder, without_fixed_parents
+from ..description.fixed_layout import HERE, NESTED_HERE, fixed_folder, without_fixed_parents
 from ..description.image import Image
 from ..runtime.core.link import Boot
 from .handles import ENVIRONMENT, ForkServer
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
 NAMED_TEMPORARY: Final = re.compile(r"(?<![\w.])/tmp/[^\s:,;'\"]+")
-PYTHON_NAME: Final = re.compile(r"python[\d.]*t?")
 PYTHON_VARIABLES: Final = {**ENVIRONMENT, "PYTHONDONTWRITEBYTECODE": "1", "PYTHONUNBUFFERED": "1"}
 """A Python server gets the settings of the Python runtime, and must not write beside its modules."""
 
@@ -36,14 +37,20 @@ def executable_command(
     image: Image | None = None,
 ) -> CommandLine:
     """Return the arguments and the whole environment of a server, given its command in a `FixedLayout`."""
-    name, *arguments = with_fixed_paths(command.words, cluster, folder)
+    name, *arguments = command.words if image else with_fixed_paths(command.words, cluster, folder)
+    if executable.is_shell:  # `cd "$(dirname "$0")/.."` would otherwise lead to the root
+        name, *arguments[:1] = (_nest(each) for each in (name, *arguments[:1]))
     if "/" not in command.words[0]:
         name = str(executable.path)  # the server has another PATH, and may look for its own files
     elif image:
         name = image.path_of(name)
     hash_seed = plan.python.hash_seed if plan.python else 0  # any program may start Python
     environment = {**PYTHON_VARIABLES, "PYTHONHASHSEED": str(hash_seed), "TZ": "UTC"}
-    environment |= {**login_variables(fixed_folder(folder.name, plan.node_ids)), **command.environment}
+    environment |= login_variables(fixed_folder(folder.name, plan.node_ids))
+    if image:
+        environment["PATH"] = LOCAL_PATH
+        del environment["USER"]  # Docker does not set it
+    environment |= command.environment
     if PYTHON_NAME.fullmatch(Path(command.words[0]).name):
         entries = command.environment.get("PYTHONPATH", "").split(os.pathsep)
         if image:
@@ -54,6 +61,10 @@ def executable_command(
         inherited = [each for each in user_search_path() if Path(each) != cluster.here]
         environment["PYTHONPATH"] = os.pathsep.join([*folders, HERE, *inherited])
     return CommandLine(environment, [name, *arguments])
+
+
+def _nest(word: str) -> str:
+    return NESTED_HERE + word.removeprefix(HERE) if word.startswith(f"{HERE}/") else word
 
 
 def _to_visible(path: Path, here: Path) -> str:

@@ -45,6 +45,10 @@ REMOVED_VARIABLES: Final = (
 )
 """The endings of the names of variables that machines do not inherit. `PYTHONOPTIMIZE` would remove all assertions."""
 
+INTERPRETER_SETTINGS: Final = frozenset(
+    {"PYTHONWARNINGS", "PYTHONINTMAXSTRDIGITS", "PYTHONIOENCODING", "PYTHONTZPATH", "PYTHON_CPU_COUNT"}
+)
+
 POSTGRESQL_VARIABLE: Final = re.compile(r"PG[A-Z]")
 """The start of a name such as `PGHOST`. In the shell, it describes a real server, so machines do not inherit it."""
 
@@ -91,6 +95,8 @@ class ForkServer(_Connection):
         folders = [str(Path(each).absolute()) for each in folders]
         path = os.pathsep.join(folders)
         inherited = _inherited_variables()
+        if project:  # its containers hide the other variables, but the interpreter would have read these by then
+            inherited = {name: value for name, value in inherited.items() if name not in INTERPRETER_SETTINGS}
         self._surroundings = read_surroundings()
         self._inputs = set(folders)
         self._stamps: dict[Path, object] = {}
@@ -99,6 +105,7 @@ class ForkServer(_Connection):
         self.is_warm = False
         self.packages: set[str] = set()
         self.unshared: dict[str, str] = {}
+        self._shareable: list[tuple[Sequence[str], Mapping[str, str]]] = []
         super().__init__()
         self.folder = Path(tempfile.mkdtemp(prefix="upheld-", dir=memory_folder())).resolve()
         self._cleaner = subprocess.Popen(  # noqa: S603  # a fixed script
@@ -111,7 +118,7 @@ class ForkServer(_Connection):
         assert self._cleaner.stdin is not None
         with self._other as other, (self.folder / "reports").open("ab") as reports:
             self._reports = (self.folder / "reports").open("rb", buffering=0)
-            arguments = other.fileno(), reports.fileno(), EPOCH_NS
+            arguments = other.fileno(), reports.fileno(), EPOCH_NS, project is not None
             script = f"from upheld.harness.services.runtime.fork_server import serve; serve{arguments}"
             self._process = subprocess.Popen(  # noqa: S603  # our own interpreter
                 [sys.executable, "-P", "-u", "-c", script],
@@ -134,9 +141,15 @@ class ForkServer(_Connection):
             raise UsageError(f"{reason} (in the fork server)") from error
 
     def share(self, modules: Sequence[str], unshared: Mapping[str, str]) -> None:
-        """Import the modules that a machine found to be shareable, and record why other packages are not."""
-        failed = dict.fromkeys(self.request("import", modules), "waits, or needs a running machine")
-        self.unshared = {**failed, **unshared, **self.unshared}
+        """Note the modules that a machine found to be shareable, and why other packages are not."""
+        self._shareable.append((modules, unshared))
+
+    def import_shareable(self) -> None:
+        """Import those modules. This waits until a machine may need them, which in a preparation none may."""
+        while self._shareable:
+            modules, unshared = self._shareable.pop(0)
+            failed = dict.fromkeys(self.request("import", modules), "waits, or needs a running machine")
+            self.unshared = {**failed, **unshared, **self.unshared}
 
     def precompile(self, file: str) -> None:
         """Note a file of the user's that a machine has imported, and compile it unless the warm-up is over."""
@@ -147,6 +160,7 @@ class ForkServer(_Connection):
 
     def end_warm_up(self) -> None:
         """Import no more libraries, and remember the files that decided what it has imported."""
+        self.import_shareable()
         self.is_warm = True
         paths = map(Path, (*self._inputs, *self.request("files", None)))
         self._stamps = {path: stamp_of(path) for path in paths}  # that of a folder changes with its names
@@ -204,6 +218,7 @@ class MachineProcess(_Connection):
         self._server, self._name, self.report = server, boot.name, ""
         self._connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, RECEIVE_TIMEOUT)
         boot.project = server.project
+        server.import_shareable()
         with self._other as other:
             self.pid = server.request("fork", vars(boot), [other.fileno(), *passed])
 

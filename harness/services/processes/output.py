@@ -18,7 +18,7 @@ from ....impl.node import SECOND
 from ...simulator.kernel import Kernel
 from ..machine import OUTPUT_SUFFIX
 from ..observed import PrintedLine
-from ..runtime.core.errors import scrub
+from ..runtime.core.errors import FIXED_FOLDER, scrub
 from .start_watch import StartWatch
 
 LINE_MAX: Final = 1_000
@@ -132,4 +132,4 @@ class OutputRecorder:
 
     def _decode(self, line: bytes) -> str:
         text = click.unstyle(line.decode(errors="backslashreplace")).rstrip()
-        return text.replace(str(self._folder), f"/{self._folder.name}")
+        return FIXED_FOLDER.sub("", text).replace(str(self._folder), f"/{self._folder.name}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import socket
 import threading
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
@@ -20,7 +20,6 @@ from ..machine import Machine
 from ..observed import Request
 from .core.errors import describe, report_assertion, scrub
 from .core.link import LINK
-from .network.declared import NAMES
 from .network.names import hosts
 
 WEB_PORTS: Final = (80, 443)
@@ -32,13 +31,6 @@ class _Reply(NamedTuple):
     status: int
     body: bytes
     headers: Mapping[str, str]
-
-
-def find_hosts(stand_ins: Collection[str]) -> dict[str, str]:
-    """Return the stand-in to which each host name or address leads, once the cluster's addresses are declared."""
-    by_address = {address: node for address, node in hosts().items() if node in stand_ins}
-    by_name = {name: by_address[address] for name, address in NAMES.items() if address in by_address}
-    return {node.lower(): node for node in by_address.values()} | by_name | by_address
 
 
 def serve(cluster: ClusterDescription, addresses: object, machine: Machine) -> None:
@@ -100,7 +92,8 @@ class _Handler(BaseHTTPRequestHandler):
         self.rfile = _WholeReader(self.rfile)
         with suppress(OSError, EOFError):  # the client or a fault has ended the connection
             if self.connection.recv(1, socket.MSG_PEEK) == TLS_HANDSHAKE:
-                LINK.end("refused", f"{self._title} has no TLS for an executable or a Go server; use an http:// URL")
+                client = hosts()[self.client_address[0]]
+                LINK.end("refused", f"{self._title} has no TLS for the program of {client}; give that an http:// URL")
             super().handle()
 
     def log_message(self, *_: Any, **__: Any) -> None:

@@ -41,6 +41,7 @@ def test_remedies_make_a_project_run(tmp_path):
     with pytest.raises(UsageError, match=r"(?s)compose cannot read.*typo"):
         read(api={"typo": 1})
     project = read(api={"secrets": None, "deploy": None}, worker={"profiles": None, "volumes": ["/tray"]})
-    assert project.containers["api"].environment == {"MODE": "fast", "PRICE": "$5", "QUEUE": "letters"}
+    variables = {"HOSTNAME": "api", "MODE": "fast", "PRICE": "$5", "QUEUE": "letters"}
+    assert project.containers["api"].environment == variables
     assert project.containers["worker"].words == ("python", "a.py")
     assert set(read_inputs([tmp_path / "compose.yaml"])) == set(FILES.values()) - {""}

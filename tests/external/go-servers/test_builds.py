@@ -15,7 +15,7 @@ EM_AARCH64 = 183
 
 @pytest.fixture
 def package(tmp_path, monkeypatch):
-    monkeypatch.setattr(servers, "_cache_folder", lambda: tmp_path / "cache")
+    monkeypatch.setattr(servers, "cache_folder", lambda _: tmp_path / "cache")
     folder = tmp_path / "server"
     (folder / "lib").mkdir(parents=True)
     (folder / "go.mod").write_text("module server\n\ngo 1.27\n")

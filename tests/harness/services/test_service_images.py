@@ -10,7 +10,7 @@ from upheld import Fault, Plan, UsageError, run_plan
 from upheld.claims.registry import load
 from upheld.harness.campaigns.source import load_user_code
 from upheld.harness.commands.containers import Container, Mount
-from upheld.harness.plan import Phases, PlannedOperation
+from upheld.harness.plan import Phases, PlannedOperation, write_plan
 from upheld.harness.randomness import SeededRng
 from upheld.harness.services.description import stub
 from upheld.harness.services.description.image import Image
@@ -38,7 +38,7 @@ from upheld.harness.commands.description import ClusterDescription
 
 ROOT = Path(__file__).parents[1]
 MOUNTS = (
-    Mount("/app", f"{{ROOT}}/src", {is_shared}),
+    Mount("/app", f"{{ROOT}}/src"),
     Mount("/app/common", f"{{ROOT}}/common"),
     Mount("/etc/app/app.conf", f"{{ROOT}}/app.conf"),
     Mount("/var/lib/app/data"),
@@ -60,9 +60,9 @@ def project(tmp_path):
     return tmp_path.resolve()
 
 
-def describe(project, *words, is_shared=False):
+def describe(project, *words):
     (project / "tests").mkdir()
-    (project / "tests" / "composed.py").write_text(DESCRIPTION.format(words=words, is_shared=is_shared))
+    (project / "tests" / "composed.py").write_text(DESCRIPTION.format(words=words))
     return f"{project}/tests/composed.py:S"
 
 
@@ -112,13 +112,15 @@ def test_a_project_in_the_root_does_not_hide_the_libraries_of_the_computer(proje
         ("runs/shop/lost-1/plan.json", False),
         ("runs/shop/lost-1/.plan.json.17", False),
         (".pytest_cache/d/upheld/shop/lost-1/plan.json", False),
+        ("failures/shop/lost-1/plan.json", False),
         ("runs/models.py", True),
+        ("tiers/eu/basic/plan.json", True),
         ("runs/2024/jan/data.csv", True),
     ],
 )
 def test_the_folder_of_saved_runs_is_no_part_of_an_image(project, file, is_seen):
     (project / "src" / file).parent.mkdir(parents=True)
-    (project / "src" / file).touch()
+    (project / "src" / file).write_bytes(b"{}" if is_seen else write_plan(Plan(system="shop")))
     image = Image(Container(workdir="/app", mounts=(Mount("/app", f"{project}/src"),)))
     assert (f"/app/{file.partition('/')[0]}" in image.entries) == is_seen
 
@@ -180,35 +182,16 @@ def test_an_executable_sees_the_mounts(project):
 @pytest.mark.parametrize(
     ("words", "remedy"),
     [
-        (("python", "main.py", "open('lib/new', 'w')"), '{"etc": {"volumes": ["/app/lib"]}}'),
-        (("python", "main.py", "open('/etc/app/app.conf')"), "as_executable"),
-        (("python", "main.py", "open('/var/lib/app/data/new', 'w')"), "as_executable"),
+        (("python", "main.py", "open('/srv/logs/new', 'w')"), '{"etc": {"volumes": ["/srv/logs"]}}'),
+        (("python", "main.py", "open('mark', 'w'); open('/etc/app/app.conf')"), "as_executable"),
+        (("python", "main.py", "open('mark', 'w'); open('/var/lib/app/data/new', 'w')"), "as_executable"),
         pytest.param(("sh", "-c", "echo > /srv/logs/new"), '{"etc": {"volumes": ["/srv/logs"]}}', marks=needs_stub),
-        pytest.param(("mkdir", "/app/lib/new"), '{"etc": {"volumes": ["/app/lib"]}}', marks=needs_stub),
     ],
 )
 def test_a_refusal_names_its_remedy(project, words, remedy):
     with pytest.raises(UsageError) as raised:
         run(describe(project, *words))
     assert remedy in str(raised.value)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "words",
-    [
-        (
-            "DATA=/var/lib/app/data",
-            "python",
-            "main.py",
-            "import os; os.mkdir(os.environ['DATA'] + '/a'); os.mkdir('job')",
-        ),
-        pytest.param(("sh", "-c", "mkdir /var/lib/app/data/a job"), marks=needs_stub),
-    ],
-)
-def test_a_new_file_that_another_service_would_see_is_refused(project, words):
-    with pytest.raises(UsageError, match=r"'/app/job'.*another service mounts that folder"):
-        run(describe(project, *words, is_shared=True))
 
 
 @needs_stub

@@ -87,7 +87,7 @@ def test_the_digest_follows_the_project_and_not_its_place(tmp_path, monkeypatch)
         return load_user_code([write_project(tmp_path / name, **files)]).digest
 
     original = digest("first")
-    assert digest("some/other", **{"src/runs/shop/1/plan.json": "{}"}) == original
+    assert digest("some/other", **{"src/runs/shop/1/plan.json": '{"upheld":2}'}) == original
     assert digest("edited", **{"src/greeting.txt": "goodbye"}) != original
     assert digest("hidden", **{"src/.config/mode": "calm"}) != original
     assert digest("large", **{"src/table": "0" * (5 << 20)}) != original

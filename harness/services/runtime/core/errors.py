@@ -6,6 +6,7 @@ import dis
 import re
 import sys
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from errno import EACCES, ENOMEM
 from os import strerror
 from pathlib import Path
@@ -14,11 +15,13 @@ from types import FrameType
 from typing import Final, NoReturn
 
 from .....usercode.handlers import names_any
+from ...disks.tree import FIXED_ROOT
 from .imports import RUNTIME, is_library_file, is_standard
 from .link import LINK
 from .shortages import SHORTAGES, refuse_shortage
 
 ADDRESS: Final = re.compile(r"\b0x[0-9a-f]{9,}\b")
+FIXED_FOLDER: Final = re.compile(rf"{FIXED_ROOT}/[^/\s]+(?=/)")
 GRPC_ERROR: Final = re.compile(
     r'<\w+ of RPC that terminated with:\s+status = StatusCode\.(\w+)\s+details = "(.*)"\s+debug_error_string = ".*"\s+>',
     re.DOTALL,
@@ -51,6 +54,7 @@ To give the program a `KeyError` or `IndexError`, the runtime must use `raise`.
 def scrub(text: str) -> str:
     """Remove what differs between two runs of a plan: memory addresses, and the real path of the machine's folder."""
     text = ADDRESS.sub("0x...", text.encode(errors="backslashreplace").decode())
+    text = FIXED_FOLDER.sub("", text)
     return text.replace(LINK.folder, f"/{LINK.name}") if LINK.folder else text
 
 
@@ -93,7 +97,15 @@ def refusing(call: str, advice: str) -> Callable[..., NoReturn]:
 
 
 def refuse(call: str, advice: str, frame: FrameType | None = None) -> NoReturn:
-    """End the command with a usage error that names the call and the line of `frame`, or of the caller."""
+    """End the command with a usage error that names the call and the line of `frame`, or of the caller.
+
+    A container's program that has done nothing yet is instead started again as an executable, if that would help.
+    """
+    if LINK.can_decline and advice.endswith(OR_AS_EXECUTABLE):
+        for step in reversed(LINK.undo):
+            with suppress(OSError):  # the change may have failed
+                step()
+        LINK.end("declined", scrub(call))
     LINK.end("refused", format_refusal(call, advice, walk_stack(frame or sys._getframe())))
 
 
@@ -203,13 +215,23 @@ def _is_from_library(error: BaseException) -> bool:
     return is_library_file(innermost)
 
 
+def print_traceback(error: BaseException) -> None:
+    """Print an exception as the interpreter would, without the frames of upheld that have started the program."""
+    traceback = error.__traceback__
+    while traceback and traceback.tb_next and is_standard(str(traceback.tb_frame.f_globals.get("__name__"))):
+        traceback = traceback.tb_next
+    whole = error.__traceback__
+    sys.__excepthook__(type(error), error.with_traceback(traceback), traceback)
+    error.__traceback__ = whole
+
+
 def crash(error: BaseException, occasion: str, *, is_serving: bool = False) -> NoReturn:
     """End the process because of an exception. An I/O error or one of the user's own classes is an ordinary crash.
 
     So is a failed assertion in a thread that `is_serving`, where it refutes the service as in any other thread.
     """
     if not isinstance(error, SystemExit):
-        sys.__excepthook__(type(error), error, error.__traceback__)
+        print_traceback(error)
     elif isinstance(error.code, int | None):  # any other value is a message
         LINK.emit("exit_status", int(error.code or 0))
     if not report_assertion(error, occasion):

@@ -13,10 +13,10 @@ from collections import defaultdict
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
-from types import TracebackType
 from typing import Any, Final
 
 from ....commands.console_scripts import SCRIPTS
+from ..site.sitecustomize.import_hooks import HIDDEN_FRAME
 from .link import LINK
 
 UPHELD: Final = __name__.partition(".")[0]
@@ -49,23 +49,6 @@ def library_folders() -> tuple[str, ...]:
 def is_library_file(file: str) -> bool:
     """Return whether a file belongs to an installed package, as its console scripts do."""
     return file.startswith(library_folders()) or file.rpartition("/")[0] == SCRIPTS
-
-
-class _HiddenFrame:
-    """Takes the frame of a `with` block out of an `ImportError`.
-
-    Flask and others tell a missing module from a broken one by the length of the traceback.
-    """
-
-    def __enter__(self) -> None:
-        pass
-
-    def __exit__(self, _: object, error: BaseException | None, traceback: TracebackType | None) -> None:
-        if isinstance(error, ImportError) and traceback:
-            error.__traceback__ = traceback.tb_next
-
-
-HIDDEN_FRAME: Final = _HiddenFrame()
 
 
 def current_import() -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from os import _exit, write
+from signal import SIGTERM
 from traceback import walk_tb
 from typing import Any, Final, Literal, NoReturn
 
@@ -42,6 +43,11 @@ class Boot:
         wall_offset_ns: The difference between its wall clock and that time.
         uptime_ns: What the program's monotonic clock adds to that time; see `uptime.Uptime`.
         listing_seed: Decides the order of the names in the machine's folders.
+        image: For a container, the `entries` of its `image.Image`.
+        mounts: If some containers share a bind mount, the result of `Image.list_mounts` for each node.
+        host_name, hidden_hosts, shell, stop_signal: As in `containers.Container`.
+        may_decline: Whether a Python program can be started again as an executable; see `machines.handover`.
+        hands_over: Whether an executable can pass its Python commands to the Python runtime.
         launch: For a Python node that a command starts, the fields of its `layout.Launch`.
         command_variables, commands_have_arguments, shadowed_modules: During the warm-up, what the commands of all
             Python nodes set: the names of variables, whether there are arguments, and the modules that a `PYTHONPATH`
@@ -70,6 +76,13 @@ class Boot:
         self.awaited_counts: Mapping[str, int] = {}
         self.reports_statements = False
         self.debug_event: channel.Entry = ()
+        self.image: Mapping[str, str] = {}
+        self.mounts: Mapping[str, Sequence[tuple[str, str, bool]]] = {}
+        self.host_name = ""
+        self.hidden_hosts: Sequence[str] = ()
+        self.shell = "sh"
+        self.stop_signal = int(SIGTERM)
+        self.may_decline = self.hands_over = False
         self.launch: tuple[Any, ...] = ()
         self.command_variables: Sequence[str] = ()
         self.commands_have_arguments = False
@@ -89,7 +102,10 @@ class Link(Boot):
     Attributes:
         report_descriptor: The file for the reports of `fatal`.
         sends: How often the process has sent data to another machine.
-        has_sigterm: Whether the simulator has sent SIGTERM to a Python program or a Go server.
+        has_effects: Whether it has accepted a connection, or changed a lasting file in a way that `undo` lacks.
+        undo: The steps that take back its other changes of files, if it declines.
+        stand_in_hosts: For an executable, the host names of the stand-ins.
+        has_sigterm: Whether the simulator has sent the stop signal to a Python program or a Go server.
         handlers: The function for each kind of event. It must not wait or run the user's code.
         at_boot: Called in a new machine, before the user's code is imported.
         before_wait: The functions to call whenever the process hands control to the simulator.
@@ -104,7 +120,9 @@ class Link(Boot):
         super().__init__()
         self.descriptor = self.report_descriptor = -1
         self.sends = 0
-        self.has_sigterm = False
+        self.has_effects = self.has_sigterm = False
+        self.undo: list[Callable[[], None]] = []
+        self.stand_in_hosts: Sequence[str] = ()
         self.handlers: dict[str, Callable[..., object]] = {}
         self.at_boot: list[Callable[[], object]] = []
         self.before_wait: list[Callable[[], object]] = []
@@ -115,6 +133,10 @@ class Link(Boot):
         self.passed_descriptors: Sequence[int] = ()
         self.locate_caller: Callable[[], list[str]] | None = None
         self.effects: list[channel.Entry] = []
+
+    @property
+    def can_decline(self) -> bool:
+        return self.may_decline and not (self.sends or self.has_effects)
 
     def emit(self, *effect: Any) -> None:
         """Queue an effect, which the simulator applies when all threads wait."""

@@ -3,6 +3,6 @@
 from __future__ import annotations
 
 from _socket import socket
-from os import fstat, listdir, lstat, pread, pwrite, read, stat, write
+from os import access, dup2, fstat, listdir, lstat, pread, pwrite, read, stat, write
 
-__all__ = ["fstat", "listdir", "lstat", "pread", "pwrite", "read", "socket", "stat", "write"]
+__all__ = ["access", "dup2", "fstat", "listdir", "lstat", "pread", "pwrite", "read", "socket", "stat", "write"]

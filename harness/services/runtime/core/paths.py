@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
+from collections.abc import Mapping
 from contextlib import suppress
 from fcntl import fcntl
-from os import F_OK, access, close, readlink
+from os import F_OK, O_RDONLY, SEEK_CUR, SEEK_SET, access, close, dup2, listdir, lseek, readlink
 from typing import Any, Final
 
 from ....commands.node_names import RESERVED
-from ...disks.tree import is_below, replace_folder
-from .errors import refuse
+from ...disks.tree import FIXED_ROOT, TEMPORARY, is_below, replace_innermost
+from .errors import OR_AS_EXECUTABLE, refuse
 from .imports import note_machine_dependence
 from .link import LINK
 from .shortages import check_error, check_resources
@@ -21,20 +23,27 @@ STREAMS: Final = frozenset(
 )
 SYSTEM_SOCKETS: Final = (b"/nscd/", b"/run/systemd/", b"/sss/", b"/nslcd/", b"/winbindd/", b"/uuidd/", b"/dev/log")
 """Parts of the paths of daemons that libraries try for user names, UUIDs and logging. They appear not to be running."""
+BEFORE_DOTS: Final = re.compile(r"(.+)/\.\.(/|$)")
 real_open: Final = os.open
 F_GETPATH: Final = 50
 O_PATH: Final = getattr(os, "O_PATH", os.O_NONBLOCK)
 
 IMAGE_PLACES: Final[dict[str, str]] = {}
-"""For a container, where the node has each path of the image; see `image.Image`. Parents precede their contents."""
+"""For a container, where the node has each path of the image; see `image.Image`."""
 
-IMAGE_SHARING: Final[dict[str, str]] = {}
-"""For a container, the result of `Image.list_sharing`."""
+_source_places: Final[dict[str, str]] = {}
+"""The same for each real path of the project that the image has."""
 
 UNSEEN_MOUNT_ADVICE: Final = (
     "a Python node gets the paths of its image only through its arguments and variables, "
-    "so pass the path in one of those, use a relative one, or add the service to `as_executable`"
+    "so pass the path in one of those, or use a relative one" + OR_AS_EXECUTABLE
 )
+
+
+def enter_image(places: Mapping[str, str]) -> None:
+    """Make this machine a container, given the result of `Image.list_places`."""
+    IMAGE_PLACES.update({"/tmp": LINK.folder + TEMPORARY, **places})  # noqa: S108  # the machine's own
+    _source_places.update({LINK.image[path]: place for path, place in places.items() if LINK.image[path]})
 
 
 def own_root() -> str:
@@ -43,7 +52,12 @@ def own_root() -> str:
 
 
 def is_own(path: str) -> bool:
-    return bool(LINK.name) and f"{path}/".startswith(f"{own_root()}/")
+    return bool(LINK.name) and f"{path}/".startswith((f"{own_root()}/", f"{FIXED_ROOT}/{LINK.name}/"))
+
+
+def with_fixed_root(text: str) -> str:
+    """Return a text with `FIXED_ROOT` in place of the real folder of the run."""
+    return text.replace(own_root().rpartition("/")[0], FIXED_ROOT)
 
 
 def shared_memory_root() -> str:
@@ -82,6 +96,8 @@ def resolve(path: Any, dir_fd: int | None = None, *, follows: bool = True) -> st
     if isinstance(path, int):
         return path_of(path)
     path, dir_fd = os.fsdecode(path), None if dir_fd == -1 else dir_fd
+    if IMAGE_PLACES and not LINK.server_runtime and (before_dots := BEFORE_DOTS.match(path)):
+        copy_on_write(resolve(before_dots[1], dir_fd))  # the parent of a linked folder is in the project
     parent, name = os.path.split(path.rstrip("/"))
     if not follows and name not in {"", ".", ".."}:
         return f"{resolve(parent or '.', dir_fd).rstrip('/')}/{name}"
@@ -108,7 +124,16 @@ def check_read(call: str, path: str) -> None:
         note_machine_dependence("uses the machine's files")
     elif LINK.name and path.startswith(f"{own_root().rpartition('/')[0]}/") and not path.startswith(f"{own_root()}."):
         refuse(f"{call} in another machine's folder", "machines share no files, so send the data over the network")
-    elif (place := _find_unseen_place(path)) and access(place, F_OK) and not access(path, F_OK):
+    else:
+        check_seen(call, path)
+
+
+def check_seen(call: str, path: str) -> None:
+    """Refuse if a Python program uses a path of its image, which does not lead to the file that the node has for it."""
+    place = _find_unseen_place(path)
+    if not (place and access(place, F_OK)) or find_own_place(path):
+        return
+    if call != "os.stat()" or not access(f"{path}/", F_OK):  # the project may lie in a real folder such as /tmp
         refuse(f"{call} on {path!r}", UNSEEN_MOUNT_ADVICE)
 
 
@@ -116,58 +141,76 @@ def _find_unseen_place(path: str) -> str:
     """Return where the node has a path of its image that a Python program has used, or "" for any other path."""
     if not IMAGE_PLACES or LINK.server_runtime:
         return ""
-    place = replace_folder(path, reversed(IMAGE_PLACES.items()))
+    place = replace_innermost(path, IMAGE_PLACES)
     return place if place != path else ""
 
 
-def find_image_path(path: str) -> str:
-    """Return the path that a file of the project has in the image, or "" if it has none."""
-    for image_path, place in IMAGE_PLACES.items():
-        with suppress(OSError):  # it is no link
-            if is_below(path, source := readlink(place)):
-                return image_path + path.removeprefix(source)
-    return ""
+def find_own_place(path: str) -> str:
+    """Return the name that a container has on its own disk for a real path in the project, or "" if it has none."""
+    place = replace_innermost(path, _source_places)
+    return place if place != path else ""
+
+
+def is_image_link(path: str) -> bool:
+    """Return whether a real path is one of the links by which a container has the project's files."""
+    try:
+        return bool(_source_places) and is_own(path) and bool(find_own_place(readlink(path)))
+    except OSError:
+        return False
+
+
+def copy_on_write(path: str) -> bool:
+    """Give a container its own copy of a real path in the project, and return whether it is one.
+
+    The links that lead to the path become folders, so the name by which the program knows it then leads to that copy.
+    """
+    if is_own(path) or "__pycache__" in path.split("/") or not (place := find_own_place(path)):
+        return False
+    LINK.emit("copy_on_write", place, path)
+    LINK.exchange(None)
+    _reopen_copies(path)
+    return True
+
+
+def _reopen_copies(path: str) -> None:
+    """Move the descriptors of a path in the project, and of its folders, to the node's copies. They only read."""
+    for descriptor in map(int, listdir("/dev/fd")):
+        opened = path_of(descriptor)
+        if is_below(path, opened) and (place := find_own_place(opened)) and access(place, F_OK):
+            copy = real_open(place, O_RDONLY)
+            with suppress(OSError):  # one with O_PATH has no position
+                lseek(copy, lseek(descriptor, 0, SEEK_CUR), SEEK_SET)
+            dup2(copy, descriptor, inheritable=False)
+            close(copy)
 
 
 def advise_container(call: str, path: str) -> str:
     """Return the remedy if a container changes a real path that is not its own, or "" on any other machine."""
     if not IMAGE_PLACES:
         return ""
-    image_path = find_image_path(path)
-    if not image_path and _find_unseen_place(path):
+    if find_own_place(path):
+        return "that is a real path of the project, so use the name that it has in the image" + OR_AS_EXECUTABLE
+    if _find_unseen_place(path):
         return UNSEEN_MOUNT_ADVICE
-    target = image_path or path
-    folder = target if call.startswith("os.mkdir") else os.path.dirname(target)
-    if IMAGE_PLACES.get(folder) == LINK.folder and image_path:  # a volume there would hide the program
-        return "nodes only read the project's files, so remove this one from the project, or write to another name"
+    folder = path if call.startswith("os.mkdir") else os.path.dirname(path)
     service = LINK.name.lower() if LINK.name.lower() in RESERVED else LINK.name
-    volume = f'replace={{"{service}": {{"volumes": ["{target if folder == "/" else folder}"]}}}}'
-    return (
-        f"a node writes only to its volumes, and to new names directly in its working folder, so give {volume}. "
-        "If a bind mount holds old data, name that mount instead"
-    )
+    volume = f'replace={{"{service}": {{"volumes": ["{path if folder == "/" else folder}"]}}}}'
+    return f"a node writes only to its volumes and to the folders of its Dockerfile, so give {volume}"
 
 
-def require_unshared(call: str, path: str) -> None:
-    """Refuse a change to a real path of this machine if another container would see it through a bind mount."""
-    for place, target in IMAGE_SHARING.items():
-        if not is_below(path, place):
-            continue
-        if target and path != place and "__pycache__" not in path.split("/"):
-            refuse(
-                f"{call} {target + path.removeprefix(place)!r}",
-                f"another service mounts that folder too, but machines share no files. If no file passes between "
-                f"them, use `replace` to add `:ro` to the mount at {target}, and the node keeps its own new files",
-            )
-        return
+def resolve_change(call: str, name: Any, dir_fd: int | None = None, *, follows: bool = True) -> str:
+    """Return the real path for a name at which the program changes something, or refuse."""
+    path = resolve(name, dir_fd, follows=follows)
+    if copy_on_write(path):
+        path = resolve(name, dir_fd, follows=follows)
+    check_change(call, path)
+    return path
 
 
 def check_change(call: str, path: str) -> None:
     """Refuse unless this machine may change what is at a real path."""
     check_read(call, path)
     check_resources()
-    if call != "os.utime()":  # the runtime itself sets the times of links
-        require_unshared(f"{call} on", path)
     if is_private(path) or not path or path in STREAMS or "__pycache__" in path.split("/"):
         return
     if not (sys.pycache_prefix and f"{path}/".startswith(f"{resolve(sys.pycache_prefix)}/")):

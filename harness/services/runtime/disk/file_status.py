@@ -12,14 +12,15 @@ import stat
 from collections.abc import Callable
 from hashlib import blake2b
 from itertools import count
-from os import DirEntry, listdir, scandir, utime
+from os import DirEntry, access, listdir, scandir, utime
 from os import stat as real_stat
 from time import time_ns as real_time_ns
 from typing import Any, Final, Self
 
 from ..core.link import LINK
 from ..core.patching import patch
-from ..core.paths import check_read, is_own, resolve
+from ..core.paths import IMAGE_PLACES, check_read, check_seen, is_image_link, is_own, resolve
+from ..core.shared_mounts import check_unshared
 
 BLOCK_BYTES: Final = 4096
 CLOCK_SLACK_NS: Final = 3600 * 10**9
@@ -47,7 +48,24 @@ def number_inode(real_inode: int) -> int:
     return INODES[real_inode]
 
 
+def _look_up_in_image(path: Any, dir_fd: int | None, *, follows: bool) -> str:
+    """Return the real path for a name in a container, or "". Refuse if Docker would have another file there."""
+    if not IMAGE_PLACES or LINK.server_runtime or isinstance(path, int):
+        return ""
+    resolved = resolve(path, dir_fd, follows=follows)
+    check_seen("os.stat()", resolved)
+    check_unshared("os.stat() on", resolved)
+    return resolved
+
+
+def _access(path: Any, mode: int, **options: Any) -> bool:
+    _look_up_in_image(path, options.get("dir_fd"), follows=options.get("follow_symlinks", True))
+    return access(path, mode, **options)
+
+
 def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> os.stat_result:
+    if resolved := _look_up_in_image(path, dir_fd, follows=follow_symlinks):
+        follow_symlinks = follow_symlinks or is_image_link(resolved)
     status = real_stat(path, dir_fd=dir_fd, follow_symlinks=follow_symlinks)
     check_read("os.stat()", resolved := resolve(path, dir_fd, follows=follow_symlinks))
     if not is_own(resolved):
@@ -86,12 +104,29 @@ class _Entry:
     __class__: Any = DirEntry  # for `isinstance`
 
 
+class _ImageEntry(_Entry):
+    """The entry of a link that stands for a file or folder of the image."""
+
+    def is_symlink(self) -> bool:
+        return False
+
+    def is_dir(self, **_: bool) -> bool:
+        return self._entry.is_dir()
+
+    def is_file(self, **_: bool) -> bool:
+        return self._entry.is_file()
+
+    __class__: Any = DirEntry
+
+
 class _Listing:
     """The result of `os.scandir`, in the order of `_position`."""
 
     def __init__(self, path: Any = None) -> None:
         folder = resolve(path or ".")
         check_read("os.scandir()", folder)
+        check_unshared("listing", folder, is_listing=True)
+        self._folder = folder
         self._dir_fd = path if isinstance(path, int) else None
         self._entries = iter(sorted(scandir(path), key=lambda each: _position(folder, each.name)))
 
@@ -99,7 +134,9 @@ class _Listing:
         return self
 
     def __next__(self) -> _Entry:
-        return _Entry(next(self._entries), self._dir_fd)
+        entry = next(self._entries)
+        is_from_image = entry.is_symlink() and is_image_link(f"{self._folder}/{os.fsdecode(entry.name)}")
+        return (_ImageEntry if is_from_image else _Entry)(entry, self._dir_fd)
 
     def close(self, *_: object) -> None:
         self._entries = iter(())
@@ -110,6 +147,7 @@ class _Listing:
 def _listdir(path: Any = None) -> list[Any]:
     folder = resolve(path or ".")
     check_read("os.listdir()", folder)
+    check_unshared("listing", folder, is_listing=True)
     return sorted(listdir(path), key=lambda name: _position(folder, name))
 
 
@@ -137,6 +175,7 @@ def patch_os(**replacements: Callable[..., Any]) -> None:
 def install() -> None:
     fstat = os.fstat
     patch_os(
+        access=_access,
         stat=_stat,
         lstat=lambda path, *, dir_fd=None: _stat(path, dir_fd=dir_fd, follow_symlinks=False),
         fstat=lambda fd: _stat(fd) if is_own(resolve(fd)) else fstat(fd),

@@ -21,14 +21,15 @@ from stat import S_ISDIR, S_ISREG
 from typing import Any, Final
 
 from .....usercode.clocks import patch_builtin_type
-from ...disks.tree import HOME, TEMPORARY
+from ...disks.tree import HOME, TEMPORARY, is_below
 from ..core.audit import on_event
 from ..core.errors import refuse
 from ..core.imports import machine_dependent
 from ..core.link import LINK
 from ..core.patching import patch
-from ..core.paths import STREAMS, check_change, check_read, is_own, path_of, resolve
+from ..core.paths import STREAMS, check_read, check_seen, copy_on_write, is_own, path_of, resolve, resolve_change
 from ..core.scheduler import SCHEDULER, wait
+from ..core.shared_mounts import check_unshared
 from ..core.shortages import call_checked, check_resources
 from . import file_status, syncs
 from .file_changes import on_names_changed, on_truncated, on_written, stamp
@@ -62,13 +63,33 @@ def file_status_at(path: str) -> os.stat_result | None:
         return None
 
 
+def _note_effect(path: str) -> None:
+    LINK.has_effects |= is_own(path) and not is_below(path, LINK.folder + TEMPORARY)
+
+
+def _note_addition(path: str, remove: Callable[[str], None]) -> None:
+    """Note how to undo a new folder or an append. Programs prepare their logs before they start a process."""
+    if LINK.can_decline and is_own(path):
+        status = file_status_at(path)
+        LINK.undo.append(partial(os.truncate, path, status.st_size) if status else partial(remove, path))
+
+
 def _before_open(name: Any, flags: int, dir_fd: int | None = None) -> str:
     if os.fsdecode(name) in STREAMS:
         return ""
     path = resolve(name, dir_fd)
     if path == "/dev/tty":  # as in a container without a terminal
         raise OSError(ENXIO, os.strerror(ENXIO), path)
-    (check_change if flags & CHANGE_FLAGS else check_read)("open()", path)
+    if flags & CHANGE_FLAGS:
+        path = resolve_change("open()", name, dir_fd)
+        if flags & os.O_APPEND:
+            _note_addition(path, os.remove)
+        else:
+            _note_effect(path)
+    else:
+        check_read("open()", path)
+    if flags & os.O_ACCMODE != os.O_WRONLY or flags & os.O_EXCL:
+        check_unshared("open() on", path)
     if (flags & os.O_TRUNC or (flags & os.O_ACCMODE and not flags & os.O_APPEND)) and (status := file_status_at(path)):
         JOURNAL.lengths.pop(status.st_ino, None)
     return path
@@ -207,7 +228,11 @@ def _on_open(name: Any, mode: str | None, flags: int) -> None:
 
 
 def _change_name(call: str, name: Any, dir_fd: int | None) -> os.stat_result | None:
-    check_change(call, path := resolve(name, dir_fd, follows=False))
+    path = resolve_change(call, name, dir_fd, follows=False)
+    if call == "os.mkdir()":
+        _note_addition(path, os.rmdir)
+    else:
+        _note_effect(path)
     JOURNAL.has_new_names = True
     _changing_names.append(path)
     return file_status_at(path) if is_own(path) else None
@@ -221,13 +246,14 @@ def _change_names(kind: str, change: Callable[..., None], /, *arguments: Any, **
 
 def _make_node(make: Callable[..., None], /, path: Any, *arguments: Any, **keywords: Any) -> None:
     """Call `os.mkfifo` or `os.mknod`, which have no audit events."""
-    check_change(f"os.{make.__name__}()", resolve(path, keywords.get("dir_fd"), follows=False))
+    resolve_change(f"os.{make.__name__}()", path, keywords.get("dir_fd"), follows=False)
     call_checked(make, path, *arguments, **keywords)
 
 
 def _set_times(utime: Callable[..., None], /, path: Any, *arguments: Any, **keywords: Any) -> None:
+    # The audit event does not tell whether a link is followed.
+    resolved = resolve_change("os.utime()", path, keywords.get("dir_fd"), follows=keywords.get("follow_symlinks", True))
     utime(path, *arguments, **keywords)
-    resolved = resolve(path, keywords.get("dir_fd"), follows=keywords.get("follow_symlinks", True))
     if is_own(resolved):
         stamp(resolved)
 
@@ -241,7 +267,9 @@ def forget_file(status: os.stat_result | None) -> None:
 
 
 def _on_remove(call: str, name: Any, dir_fd: int) -> None:
-    if file_status_at(resolve(name, dir_fd, follows=False)):
+    path = resolve(name, dir_fd, follows=False)
+    check_unshared(f"{call} on", path)
+    if file_status_at(path):
         forget_file(_change_name(call, name, dir_fd))
 
 
@@ -252,7 +280,7 @@ def _on_rename(source: Any, target: Any, source_fd: int, target_fd: int) -> None
 
 
 def _on_link(source: Any, target: Any, source_fd: int, target_fd: int) -> None:
-    check_change("os.link()", resolve(source, source_fd))
+    resolve_change("os.link()", source, source_fd)
     _change_name("os.link()", target, target_fd)
 
 
@@ -262,7 +290,7 @@ def _on_mkdir(name: Any, _: int, dir_fd: int) -> None:
 
 
 def _on_truncate(name: Any, _: int) -> None:
-    check_change("os.truncate()", resolve(name))
+    resolve_change("os.truncate()", name)
 
 
 def _track_truncation(name: Any, length: int, old_size: int | None = None) -> None:
@@ -292,8 +320,19 @@ def _truncate_stream(self: io.FileIO, size: int | None = None, *, truncate: Any 
 
 def _on_attribute(event: str, name: Any, *arguments: Any) -> None:
     dir_fd = None if event.endswith("xattr") else arguments[-1]
-    check_change(f"{event}()", resolve(name, dir_fd, follows=event != "os.utime"))
+    resolve_change(f"{event}()", name, dir_fd, follows=event != "os.utime")
     JOURNAL.has_new_names |= event == "os.chmod"
+
+
+def _on_chdir(name: Any) -> None:
+    path = resolve(name)
+    check_seen("os.chdir()", path)
+    copy_on_write(path)  # relative names must stay on the node
+
+
+def _on_lock(descriptor: int, *_: object) -> None:
+    copy_on_write(path_of(descriptor))  # other nodes and runs have the project's file too
+    check_unshared("a lock on", path_of(descriptor))
 
 
 def _flock(descriptor: Any, operation: int) -> None:
@@ -352,6 +391,9 @@ def install() -> None:
     for kind in ("CACHE", "CONFIG", "DATA", "STATE"):
         os.environ.pop(f"XDG_{kind}_HOME", None)
     on_event("open", _on_open)
+    on_event("os.chdir", _on_chdir)
+    on_event("fcntl.flock", _on_lock)
+    on_event("fcntl.lockf", _on_lock)
     on_event("os.rename", _on_rename)
     on_event("os.link", _on_link)
     on_event("os.symlink", lambda _, name, dir_fd: _change_name("os.symlink()", name, dir_fd))

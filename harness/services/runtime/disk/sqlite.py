@@ -16,8 +16,9 @@ from ..core.audit import on_event
 from ..core.errors import message_of, scrub
 from ..core.imports import note_machine_dependence
 from ..core.link import LINK
-from ..core.paths import check_change, check_read, is_own, resolve
+from ..core.paths import check_read, is_own, resolve, resolve_change
 from ..core.scheduler import SCHEDULER
+from ..core.shared_mounts import check_unshared
 from ..tracing import sites
 from .file_changes import stamp
 from .sqlite_vfs import replace_vfs
@@ -141,13 +142,15 @@ def _on_connect(database: Any) -> None:
         uri = urlsplit(name)
         name, mode = unquote(uri.path), parse_qs(uri.query).get("mode", [""])[-1]
     if name not in {"", ":memory:"} and mode != "memory":
-        path = resolve(name)
-        (check_read if mode == "ro" else check_change)("sqlite3.connect()", path)
+        path = resolve(name) if mode == "ro" else resolve_change("sqlite3.connect()", name)
+        check_read("sqlite3.connect()", path)
+        check_unshared("sqlite3.connect() on", path)
         if is_own(path) and path not in _databases:
             _databases.append(path)
             if _stamp_databases not in LINK.before_wait:
                 LINK.before_wait.append(_stamp_databases)
         if LINK.name and mode != "ro":
+            LINK.has_effects = True
             LINK.emit("opened_database")
     note_machine_dependence("opens a database")
     if LINK.name:

@@ -75,6 +75,11 @@ class Journal:
         self.is_active = LINK.name in LINK.nodes and LINK.may_lose_power
         self.has_new_names |= LINK.is_folder_dirty
 
+    def forget_contents(self) -> None:
+        """Record that another process may have changed any name and any file."""
+        self.has_new_names = True
+        self.lengths.clear()
+
     def track(self, inode: int, *, is_created: bool) -> None:
         self.has_new_names = True
         self.lengths.pop(inode, None)
@@ -364,4 +369,5 @@ def install() -> None:
     patch(mmap, mmap=_Map)
     on_event("ctypes.dlsym", JOURNAL.on_c_symbol)
     LINK.handlers["synced"] = JOURNAL.complete
+    LINK.handlers["copied"] = JOURNAL.forget_contents
     LINK.at_boot.append(JOURNAL.boot)

@@ -5,9 +5,11 @@ from __future__ import annotations
 import os
 from contextlib import suppress
 from errno import ECHILD, EINVAL
+from functools import cache
 from signal import SIG_IGN, SIGCHLD
 from typing import Final, NoReturn
 
+from ..core.link import LINK
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS, Blocked, ServerEnded
 from ..linux.waits import never_ready
@@ -45,12 +47,19 @@ WAIT_OPTIONS: Final = os.WNOHANG | os.WUNTRACED | os.WCONTINUED | WALL
 EMPTY_USAGE: Final = "144x"
 
 
+@cache
+def note_races() -> None:
+    LINK.emit("approximated", "threads switched only at system calls, so other races were not explored")
+
+
 @system_call("clone", only=EXECUTABLE)
 def _clone(flags: int, stack: int = 0, parent_address: int = 0, child_address: int = 0, pointer: int = 0) -> int:
     form = flags & ~OPTIONAL_FLAGS
     if form not in {THREAD, FORK, VFORK}:
         refuse_feature(f"clone with the flags {flags:#x}")
     parent = TASKS.current
+    if not parent.process.is_shell:
+        note_races()
     number = next(TASKS.ids)
     process = parent.process if form == THREAD else _copy_process(number, borrows_memory=form == VFORK)
     child = TASKS.add_thread(number, process, parent.name)
@@ -87,6 +96,7 @@ def _copy_process(number: int, *, borrows_memory: bool) -> Process:
     connection = parent.connection if borrows_memory else STUB.fork()
     child = Process(number, connection, parent.resources.fork(number))
     child.borrows_memory = borrows_memory
+    child.executable = parent.executable
     child.parent = parent
     child.group = parent.group
     child.session = parent.session

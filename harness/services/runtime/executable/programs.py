@@ -19,7 +19,7 @@ from typing import Final
 from ...description.program_files import HEADER_BYTES, SCRIPTS_MAX, ElfFile, parse_shebang
 from ..core import originals
 from ..core.link import LINK
-from ..core.paths import path_of, real_open, resolve
+from ..core.paths import find_own_place, path_of, real_open, resolve
 from ..linux.aio import CONTEXTS
 from ..linux.descriptors import CLOSE_ON_EXEC, TABLE, close, lookup
 from ..linux.dispatch import EXECUTABLE, check_flags, system_call
@@ -41,9 +41,11 @@ from ..linux.process import PATH_MAX, PROCESS
 from ..linux.system import STACK_BYTES
 from ..network.descriptors import os_error
 from .clocks import delete_timers
+from .commands import TRUE, add_options, add_variables, choose_program, is_local_python
 from .failures import FAILURES
 from .frames import KEEP, STUB, WORD
 from .futexes import release_futexes
+from .handover import offer
 from .loader import Launch, load
 from .processes import remove_thread, shares_memory
 from .tasks import TASKS, Action, Thread
@@ -60,7 +62,12 @@ def start_command(path: str, words: Sequence[str], variables: Sequence[str]) -> 
             launch = _prepare(files, path, words[0], words)
         except OSError as error:
             LINK.end("refused", f"cannot load {path}: {error.strerror}; check that the server runs on this computer")
-        load(launch, FAILURES.program, to_virtual(path), variables)
+        _load(launch, FAILURES.program, to_virtual(path), variables)
+
+
+def _load(launch: Launch, name: str, given_path: str, variables: Sequence[str]) -> None:
+    load(launch, name, given_path, add_variables(launch.words, variables))
+    TASKS.current.process.executable = PROCESS.program.path
 
 
 def _prepare(files: ExitStack, path: str, name: str, words: Sequence[str]) -> Launch:
@@ -70,9 +77,8 @@ def _prepare(files: ExitStack, path: str, name: str, words: Sequence[str]) -> La
         interpreter = parse_shebang(os.pread(file, HEADER_BYTES, 0))
         if not interpreter:
             program = _read_elf(file, ENOEXEC)
-            return Launch(program, _open_linker(files, program), os.path.basename(name), words)
-        words = [*interpreter, name, *words[1:]]
-        name = interpreter[0]
+            return Launch(program, _open_linker(files, program), os.path.basename(name), add_options(path, words))
+        name, words = choose_program(interpreter[0], [*interpreter, name, *words[1:]])
         path = _require_runnable(resolve_name(name))
     raise os_error(ELOOP)
 
@@ -102,7 +108,7 @@ def _open(files: ExitStack, path: str) -> int:
 
 def _require_runnable(path: str) -> str:
     mode = originals.stat(path).st_mode
-    if not S_ISREG(mode) or not mode & S_IXUSR:
+    if not S_ISREG(mode) or not (mode & S_IXUSR or find_own_place(path)):  # RUN may have changed the mode
         raise os_error(EACCES)
     return path
 
@@ -124,21 +130,26 @@ def _execute_at(directory: int, address: int, words_address: int, variables_addr
     if uses_descriptor:
         given = f"/dev/fd/{directory}/{given}".removesuffix("/")
 
-    words = _read_texts(words_address) or [""]
+    words: Sequence[str] = _read_texts(words_address) or [""]
     variables = _read_texts(variables_address)
     if sum(len(os.fsencode(text)) + 1 + WORD.size for text in (*words, *variables)) > ALL_TEXTS_BYTES_MAX:
         raise os_error(E2BIG)
+    if not find_own_place(path):
+        given, words = choose_program(given, words)
+        path = TRUE if given == TRUE else path
     with ExitStack() as files:
         launch = _prepare(files, path, given, words)
-        is_script = launch.words != words
+        is_script = launch.words != add_options(path, words)
         if is_script and uses_descriptor and CLOSE_ON_EXEC[directory]:  # its interpreter could not open it
             raise os_error(ENOENT)
         _report_named_files(words[1:])
         _reset_process(TASKS.current)
         _reset_thread(TASKS.current, name)
-        load(launch if is_script else launch._replace(name=name), name, given, variables)
+        _load(launch if is_script else launch._replace(name=name), name, given, variables)
     if TASKS.current.process is TASKS.first:
         FAILURES.program = name
+    if LINK.hands_over and is_local_python(launch.words):
+        offer(launch.words, variables)
     return KEEP
 
 

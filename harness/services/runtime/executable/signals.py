@@ -8,6 +8,7 @@ from errno import EAGAIN, EINVAL, EPERM, ESRCH
 from select import POLLIN
 from typing import Final, NoReturn
 
+from ..core.link import LINK
 from ..linux.dispatch import EXECUTABLE, system_call
 from ..linux.process import PROCESS
 from ..linux.waits import Wait, never_ready, read_deadline, wait_until
@@ -139,7 +140,10 @@ def _get_pending(address: int) -> None:
 
 @system_call("kill", only=EXECUTABLE)
 def _kill(selector: int, number: int) -> None:
-    targets = TASKS.select(selector)
+    if LINK.image and selector == -TASKS.first.id:  # in Docker that process is 1, so `kill -$$` spares it
+        targets = [each for each in TASKS.select(-1) if each is not TASKS.first]
+    else:
+        targets = TASKS.select(selector)
     if not targets:
         raise os_error(EPERM if selector == INIT_ID else ESRCH)
     for target in targets:

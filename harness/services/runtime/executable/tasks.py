@@ -6,8 +6,9 @@ from collections.abc import Callable, Hashable
 from errno import ESRCH
 from itertools import count
 from signal import SIG_DFL
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
+from ....compose.wrappers import SHELLS
 from ..core.link import LINK
 from ..linux.descriptors import OpenFile
 from ..linux.network_errors import NetworkError
@@ -45,11 +46,15 @@ class Signal(NamedTuple):
 
 
 class Failure(NamedTuple):
-    """An exit code other than 0, as a shell reports it, the program that it came from, and `LINK.sends` at the time."""
+    """An exit code other than 0, as a shell reports it, the program that it came from, and `LINK.sends` at the time.
+
+    `python_error` is as in `Process`.
+    """
 
     code: int
     program: str
     sends: int
+    python_error: tuple[Any, ...]
 
 
 class Process:
@@ -58,6 +63,8 @@ class Process:
     Attributes:
         connection: The descriptors of its real process, which the child of `vfork` shares with its parent.
         borrows_memory: Whether it is such a child, and has not called `execve` yet.
+        executable: The real path of the program that it runs.
+        python_error: The fields of the error with which it has ended in the Python runtime, if it was handed over.
         group, session: The ids of its process group and its session.
         children: Those that it has not waited for.
         status: The status for `wait4`, or None until it ends.
@@ -77,6 +84,8 @@ class Process:
         self.session = INIT_ID
         self.connection = connection
         self.borrows_memory = False
+        self.executable = ""
+        self.python_error: tuple[Any, ...] = ()
         self.resources = resources
         self.parent: Process | None = None
         self.children: list[Process] = []
@@ -89,6 +98,10 @@ class Process:
         self.failure: Failure | None = None
         self.assertion = ""
         self.has_panicked = False
+
+    @property
+    def is_shell(self) -> bool:
+        return self.executable.rpartition("/")[2] in SHELLS
 
 
 class Fault(NamedTuple):

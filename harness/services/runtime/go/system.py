@@ -49,7 +49,7 @@ def _clock_gettime(clock: int, buffer: int) -> None:
 
 @system_call("kill", only=GO)
 def _kill(pid: int, signal: int) -> None:
-    if LINK.has_sigterm and (pid, signal) == (getpid(), SIGTERM):  # a shutdown may end by repeating its signal
+    if LINK.has_sigterm and (pid, signal) == (getpid(), LINK.stop_signal):  # a shutdown may end by repeating its signal
         LINK.handlers["terminate"]()
     elif signal:
         refuse(f"sending {name_signal(signal)}", "turn off the feature that sends it, or use `upheld live`")

@@ -143,8 +143,9 @@ def _chmod(directory: int, address: int, mode: int) -> None:
 @system_call("fchmod")
 def _fchmod(number: int, mode: int) -> None:
     descriptor = lookup_file(number).descriptor
-    require_own("changing the mode of", path_of(descriptor))
-    os.fchmod(descriptor, mode)
+    path = path_of(descriptor)
+    own = require_own("changing the mode of", path)
+    os.chmod(descriptor if own == path else own, mode)
 
 
 @system_call("fchown")
@@ -168,7 +169,9 @@ def _set_times(directory: int, address: int, times: int, flags: int) -> None:
     file: int | str
     if not address:
         file = lookup_file(directory).descriptor  # it may have no name
-        require_own("changing the times of", path_of(file))
+        path = path_of(file)
+        if (own := require_own("changing the times of", path)) != path:
+            file = own
     else:
         file = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)
     seconds, nanoseconds = PROCESS.unpack("16xqq", times) if times else (0, UTIME_NOW)

@@ -75,7 +75,7 @@ def _umask(mask: int) -> int:
 
 @system_call("uname")
 def _uname(buffer: int) -> None:
-    fields = ("Linux", LINK.name, "5.10.0", "upheld", platform.machine(), "(none)")
+    fields = ("Linux", LINK.host_name or LINK.name, "5.10.0", "upheld", platform.machine(), "(none)")
     PROCESS.pack("65s" * len(fields), buffer, *map(str.encode, fields))
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -20,7 +21,7 @@ from ...left_out import vacant_addresses
 from ...machine import ADMIN, Machine, ServiceCall
 from ..core.errors import refusing
 from ..core.link import LINK
-from ..core.paths import IMAGE_PLACES, IMAGE_SHARING
+from ..core.paths import enter_image
 from ..network.declared import NAMES
 from .admin import administer
 from .launch import declare_cluster, sync_initial_files, write_initial_files
@@ -72,10 +73,10 @@ def _start(cluster: ClusterDescription, addresses: object, machine: Machine) -> 
     if container := cluster.container_of(machine.name):
         from ..linux.paths import mount_image  # noqa: PLC0415  # Python programs must not pay for it
 
-        image = Image(container)
-        IMAGE_PLACES.update(image.list_places(LINK.folder))
-        IMAGE_SHARING.update(image.list_sharing(LINK.folder))
+        image = Image(container, LINK.image)
+        enter_image(image.list_places(LINK.folder))
         mount_image(image)
+        os.chdir(image.place(image.workdir, LINK.folder))
     _serve_system_calls(cluster.here)
 
 

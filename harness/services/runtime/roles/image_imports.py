@@ -13,10 +13,9 @@ from functools import partial
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from typing import Any
 
-from ...disks.tree import replace_folder
 from ..core import originals
 from ..core.patching import patch
-from ..core.paths import IMAGE_PLACES, find_image_path, is_own, resolve
+from ..core.paths import IMAGE_PLACES, find_own_place, is_own, resolve, with_fixed_root
 
 
 class _Finder:
@@ -39,6 +38,8 @@ class _Finder:
         """Serve `pkgutil`, with which programs discover their plugins."""
         from pkgutil import iter_importer_modules  # type: ignore[attr-defined]  # noqa: PLC0415  # rarely needed
 
+        if not self._list_names():  # Django asks each application for a folder that few have
+            return ()
         return iter_importer_modules(sys.path_hooks[-1](self.path), prefix)
 
     def _list_names(self) -> list[str]:
@@ -58,9 +59,9 @@ def _find_finder(entry: str) -> _Finder:
 def _realpath(original: Callable[..., Any], path: Any, **options: Any) -> Any:
     """Stay on the node, since the image has no links. `Path(__file__).resolve()` then leads to the volumes too."""
     real = original(path, **options)
-    if not isinstance(real, str) or is_own(real) or not is_own(os.path.abspath(path)):
+    if not isinstance(real, str) or not is_own(os.path.abspath(path)):
         return real
-    return replace_folder(find_image_path(real), reversed(IMAGE_PLACES.items())) or real
+    return with_fixed_root(find_own_place(real) or real)
 
 
 def install() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import gc
 import io
+import os
 import runpy
 import sys
 import threading
@@ -16,7 +17,7 @@ from typing import NoReturn
 
 from ....commands.console_scripts import is_console_script
 from ...description.layout import PythonProgram
-from ..core.errors import crash, report
+from ..core.errors import crash, print_traceback, report
 from ..core.link import LINK
 from ..core.paths import IMAGE_PLACES, resolve
 
@@ -27,7 +28,7 @@ def run_main(program: PythonProgram, here: Path) -> NoReturn:
         _execute(program, here)
     except BaseException as error:  # noqa: BLE001  # the interpreter shuts down in the same way after any
         if _running_threads() and not isinstance(error, SystemExit):
-            sys.__excepthook__(type(error), error, error.__traceback__)
+            print_traceback(error)
             report(error, "in its main thread")
         _shut_down()
         crash(error, "in its main thread", is_serving=True)
@@ -50,7 +51,7 @@ def program_folder(program: PythonProgram, here: Path) -> str:
     """Return the folder that the interpreter searches for modules before those of `PYTHONPATH`."""
     # An image may have installed the project, so its console scripts look in the working folder too.
     if IMAGE_PLACES and (program.is_module or is_console_script(program.target)):
-        return LINK.folder
+        return os.getcwd()
     return str(here if program.is_module else (here / program.target).resolve().parent)
 
 

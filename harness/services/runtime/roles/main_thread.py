@@ -16,7 +16,6 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from ....commands.addresses import parse_addresses
-from ....commands.description import ClusterDescription
 from ....commands.server import REFUSED, Server
 from ...description.definition import BootedProject, OptionChecks, cluster_of, is_async
 from ...description.properties import UserProperty, properties_of
@@ -24,7 +23,9 @@ from ...machine import ADMIN, MAKE_SHARED, OBSERVER, Machine, ServiceCall
 from ..core.errors import crash, describe, report_assertion
 from ..core.link import LINK
 from ..core.scheduler import SCHEDULER, wait
+from ..core.shell_variables import restore_shell
 from ..network.declared import declare
+from ..network.stand_in_hosts import reach_stand_ins
 from ..tracing.invariant import InvariantMonitor
 
 
@@ -37,14 +38,18 @@ def run_role(reference: str) -> NoReturn:
     BootedProject.content = LINK.project
     try:
         sys.argv[:] = [reference.rpartition(":")[0]]
+        if not (LINK.launch and LINK.image):
+            restore_shell()
         if LINK.launch:
-            from .launch import load_python_node  # noqa: PLC0415  # other services must not pay for it
+            from .launch import load_python_node, run_container  # noqa: PLC0415  # other services must not pay for it
 
+            if LINK.may_decline:
+                run_container()
             load = cache(partial(_load, reference))
             node = load_python_node(load)
             cluster = cluster_of(load())  # the `start` of `node` has replaced it
             if cluster:
-                _reach_stand_ins(cluster)
+                reach_stand_ins(cluster.stand_ins)
             if cluster and machine.name in cluster.stand_ins:
                 from ..stand_in import serve  # noqa: PLC0415  # as above
 
@@ -57,7 +62,8 @@ def run_role(reference: str) -> NoReturn:
             from .commands import with_functions  # noqa: PLC0415  # other services must not pay for it
 
             service, servers = with_functions(service, cluster, machine, lambda: client.process)
-            stand_ins = _reach_stand_ins(cluster)
+            stand_ins = reach_stand_ins(cluster.stand_ins)
+            LINK.stand_in_hosts = list(stand_ins)
             client.never_definite = (TimeoutError,)
             client.definite_if_unsent = REFUSED
         elif addresses := getattr(service, "addresses", None):
@@ -73,18 +79,6 @@ def run_role(reference: str) -> NoReturn:
 
             finalize()
         crash(error, "in its main thread")
-
-
-def _reach_stand_ins(cluster: ClusterDescription) -> Mapping[str, str]:
-    """Let this machine use the `https://` URLs of stand-ins. Return the stand-in for each of their host names."""
-    if not cluster.stand_ins:
-        return {}
-    from ..network.plain_tls import skip_handshakes  # noqa: PLC0415  # other services must not pay for it
-    from ..stand_in import find_hosts  # noqa: PLC0415
-
-    hosts = find_hosts(cluster.stand_ins)
-    skip_handshakes(hosts)
-    return hosts
 
 
 def _prepare_observer() -> Callable[[Sequence[UserProperty], Mapping[str, Server], Mapping[str, str]], NoReturn]:

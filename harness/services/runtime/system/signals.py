@@ -200,7 +200,7 @@ def _interrupt_main(number: int = signal.SIGINT) -> None:
 def _on_terminate() -> None:
     LINK.has_sigterm = True
     # The handler of an event must not run the user's code, so a thread sends the signal.
-    _spawn_sender(partial(_SIGNALS.send, signal.SIGTERM))
+    _spawn_sender(partial(_SIGNALS.send, LINK.stop_signal))
 
 
 def install() -> None:

@@ -5,14 +5,12 @@ A real handshake differs in every run, and would hide the requests from the acco
 
 from __future__ import annotations
 
+import socket
 import ssl
 import warnings
 import weakref
 from collections.abc import Callable, Collection
 from typing import Any
-
-from ..core.patching import patch
-from .sockets import Socket
 
 
 class _Session:
@@ -38,7 +36,7 @@ class _Session:
     def _receive(self, size: int) -> bytes:
         if not self._buffers:
             try:
-                return Socket.recv(self._owner(), size)
+                return socket.socket.recv(self._owner(), size)
             except BlockingIOError:
                 pass
         elif self._buffers[0].pending or self._buffers[0].eof:
@@ -49,7 +47,7 @@ class _Session:
         if self._buffers:
             return self._buffers[1].write(data)
         try:
-            return Socket.send(self._owner(), data)
+            return socket.socket.send(self._owner(), data)
         except BlockingIOError:
             raise ssl.SSLWantWriteError(ssl.SSL_ERROR_WANT_WRITE, "The operation did not complete (write)") from None
 
@@ -72,19 +70,24 @@ class _Session:
 
 
 def skip_handshakes(hosts: Collection[str]) -> None:
-    """Use no TLS on connections to these host names. All others stay refused."""
-    refuse = vars(ssl.SSLContext)["_wrap_socket"]
+    """Use no TLS on connections to these host names."""
+    contexts: Any = ssl.SSLContext
+    wrap_socket = contexts._wrap_socket
+    wrap_buffers = contexts._wrap_bio
 
-    def wrap(context: ssl.SSLContext, host: str | None, owner: object, *buffers: ssl.MemoryBIO) -> _Session:
-        if host is None or host.lower().removesuffix(".") not in hosts:
-            refuse()
-        return _Session(context, str(host), owner, *buffers)
+    def is_plain(host: str | None) -> bool:
+        return host is not None and host.lower().removesuffix(".") in hosts
 
-    def wrap_socket(context: ssl.SSLContext, connection: object, _: bool, host: str | None, **__: object) -> _Session:  # noqa: FBT001  # as above
-        return wrap(context, host, connection)
+    def open_socket(context: ssl.SSLContext, connection: object, is_server: bool, host: Any, **options: Any) -> object:  # noqa: FBT001  # as above
+        if is_plain(host):
+            return _Session(context, host, connection)
+        return wrap_socket(context, connection, is_server, host, **options)
 
-    def wrap_buffers(context: ssl.SSLContext, *buffers: ssl.MemoryBIO, **options: Any) -> _Session:
-        return wrap(context, options["server_hostname"], options["owner"], *buffers)
+    def open_buffers(context: ssl.SSLContext, *buffers: ssl.MemoryBIO, **options: Any) -> object:
+        if is_plain(options["server_hostname"]):
+            return _Session(context, options["server_hostname"], options["owner"], *buffers)
+        return wrap_buffers(context, *buffers, **options)
 
-    patch(ssl.SSLContext, _wrap_socket=wrap_socket, _wrap_bio=wrap_buffers)
+    contexts._wrap_socket = open_socket
+    contexts._wrap_bio = open_buffers
     warnings.filterwarnings("ignore", "System time is way off")  # urllib3 doubts the simulated date
