@@ -25,6 +25,7 @@ jobs:
           - convergence
           - crdts
           - differential
+          - django
           - docs
           - etcd-raft
           - executables
@@ -84,7 +85,7 @@ jobs:
         with:
           node-version: "26"
       - uses: mamba-org/setup-micromamba@v3
-        if: contains(fromJSON('["compose", "live", "postgres", "windows"]'), matrix.environment)
+        if: contains(fromJSON('["compose", "django", "live", "postgres", "windows"]'), matrix.environment)
         with:
           init-shell: none
       - run: |

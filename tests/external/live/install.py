@@ -28,8 +28,8 @@ POLICY = Path("/usr/sbin/policy-rc.d")
 """Debian starts a server when it is installed, unless this program forbids it, as it does in containers."""
 
 
-def install_from_conda(package: str, prefix: str) -> None:
-    subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", package], check=True)
+def install_from_conda(prefix: str, *packages: str) -> None:
+    subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", *packages], check=True)
 
 
 def install_packages(packages: dict[str, str]) -> None:
@@ -46,4 +46,4 @@ def install_packages(packages: dict[str, str]) -> None:
 if __name__ == "__main__":
     install_packages(PACKAGES)
     if not shutil.which("mongod") and shutil.which("micromamba"):
-        install_from_conda("mongodb", sys.argv[1])
+        install_from_conda(sys.argv[1], "mongodb")
